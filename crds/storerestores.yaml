@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: da40556b0d1018d6
+    storecluster.io/schema-hash: e12f32995033dc66
 spec:
   group: storecluster.io
   names:
@@ -34,7 +34,7 @@ spec:
         - name: Phase
           type: string
           jsonPath: ".status.phase"
-          description: Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed
+          description: Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded, Failed, Canceling or Canceled
         - name: Time
           type: string
           jsonPath: ".spec.time"
@@ -329,7 +329,7 @@ spec:
                           maxLength: 253
                       required:
                         - claimName
-                      description: A volume that every member mounts.
+                      description: A volume, such as NFS. The backup agents then run in their own pods.
                   x-kubernetes-validations:
                     - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
                       message: a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'
@@ -414,7 +414,7 @@ spec:
                   description: "Whether the safety backup is exempt from spec.backup.retention until this StoreRestore is deleted. Set it to false to release the backup earlier. Default: true."
                 skipSourceCheck:
                   type: boolean
-                  description: Stop the members without first reading the backups in a separate pod. Set it if that pod cannot run, for example because of a ResourceQuota. If the backups are unusable, the cluster is then down until you restore other backups or abandon the restore.
+                  description: Stop the members without first reading the backups in a separate pod. Set it if that pod cannot run, for example because of a ResourceQuota. If the backups are unusable, the cluster is then down until you restore other backups or cancel the restore.
                 confirm:
                   type: string
                   description: "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@incarnation=N or TENANT@incarnation=N.M. Nothing is changed until it is set. The value includes the incarnation that is replaced, so it is valid only once. Example: payments@incarnation=1."
@@ -423,6 +423,12 @@ spec:
                     - rule: "self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?@incarnation=[0-9]{1,10}([.][0-9]{1,20})?$')"
                       message: "must have a valid format, such as payments@incarnation=1"
                   maxLength: 100
+                cancel:
+                  type: string
+                  description: "Cancels the restore, and returns the cluster to its previous volumes. IfUnused does so only until the restored cluster serves. DiscardWrites also does so later, until those volumes are released or another restore starts. The writes to the restored cluster then remain only in its backups and its retained volumes. One of: IfUnused, DiscardWrites."
+                  enum:
+                    - IfUnused
+                    - DiscardWrites
               x-kubernetes-validations:
                 - rule: "has(self.clusterRef) != has(self.tenantRef)"
                   message: a restore must set exactly one of 'clusterRef' and 'tenantRef'
@@ -442,11 +448,13 @@ spec:
                   message: fromSecond cannot be combined with 'from', 'member' or 'tenantRef'
                 - rule: "!has(self.locationAsOf) || !(has(self.member) || has(self.tenantRef) || (has(self.from) && has(self.from.volume)))"
                   message: locationAsOf requires a restore of a cluster from a bucket or container with versioning
+                - rule: "!has(self.cancel) || !(has(self.member) || has(self.tenantRef))"
+                  message: only a restore of a cluster from a backup can be canceled; remove 'cancel'
                 - rule: "has(self.clusterRef) == has(oldSelf.clusterRef) && (!has(self.clusterRef) || self.clusterRef == oldSelf.clusterRef) && has(self.tenantRef) == has(oldSelf.tenantRef) && (!has(self.tenantRef) || self.tenantRef == oldSelf.tenantRef) && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) || self.safetyBackup == oldSelf.safetyBackup) && has(self.skipSourceCheck) == has(oldSelf.skipSourceCheck) && (!has(self.skipSourceCheck) || self.skipSourceCheck == oldSelf.skipSourceCheck) && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) && (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef == oldSelf.encryptionKeySecretRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && (has(self.fromSecond) && self.fromSecond) == (has(oldSelf.fromSecond) && oldSelf.fromSecond) && has(self.locationAsOf) == has(oldSelf.locationAsOf) && (!has(self.locationAsOf) || self.locationAsOf == oldSelf.locationAsOf) && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)"
-                  message: all fields of a StoreRestore except 'confirm' and 'keepSafetyBackup' are immutable; create a new one
+                  message: all fields of a StoreRestore except 'cancel', 'confirm' and 'keepSafetyBackup' are immutable; create a new one
                 - rule: "!has(oldSelf.keepSafetyBackup) || oldSelf.keepSafetyBackup || (has(self.keepSafetyBackup) && !self.keepSafetyBackup)"
                   message: a released safety backup cannot be kept again
-              description: Specification of the restore. All fields except 'confirm' and 'keepSafetyBackup' are immutable.
+              description: Specification of the restore. All fields except 'cancel', 'confirm' and 'keepSafetyBackup' are immutable.
             status:
               type: object
               properties:
@@ -456,13 +464,26 @@ spec:
                   description: The generation of the spec that this status describes.
                 phase:
                   type: string
-                  description: Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed. The last two are final.
+                  description: Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded, Failed, Canceling or Canceled. Failed and Canceled are final. Succeeded changes only if spec.cancel is set.
                 message:
                   type: string
                   description: Details about what the restore is waiting for or what must be confirmed. After a failure, it gives the cause and the location of the previous state.
                 confirmation:
                   type: string
                   description: The value to set in spec.confirm to start the restore. Present once the restore has been planned.
+                rejectedCancel:
+                  type: object
+                  properties:
+                    request:
+                      type: string
+                      description: The value of spec.cancel that was rejected.
+                    message:
+                      type: string
+                      description: Explains why the restore was not canceled, and what to do instead.
+                  required:
+                    - request
+                    - message
+                  description: Present if spec.cancel was rejected. To try again, remove spec.cancel, and set it once this field is gone.
                 source:
                   type: object
                   properties:
@@ -632,7 +653,7 @@ spec:
                               maxLength: 253
                           required:
                             - claimName
-                          description: A volume that every member mounts.
+                          description: A volume, such as NFS. The backup agents then run in their own pods.
                       description: The location of the backups. Use it instead of backupRef if there is no StoreBackup.
                     fromSecond:
                       type: boolean
@@ -832,7 +853,7 @@ spec:
                                   maxLength: 253
                               required:
                                 - claimName
-                              description: A volume that every member mounts.
+                              description: A volume, such as NFS. The backup agents then run in their own pods.
                           description: The volume, bucket or container that contains the snapshot file. Use it instead of 'url'.
                         path:
                           type: string
@@ -1104,7 +1125,7 @@ spec:
                                   maxLength: 253
                               required:
                                 - claimName
-                              description: A volume that every member mounts.
+                              description: A volume, such as NFS. The backup agents then run in their own pods.
                           description: The location where the backups are stored.
                         second:
                           type: object
@@ -1261,7 +1282,7 @@ spec:
                                   maxLength: 253
                               required:
                                 - claimName
-                              description: A volume that every member mounts.
+                              description: A volume, such as NFS. The backup agents then run in their own pods.
                           description: The second location, if the cluster has one.
                         encryptionKeySecretRef:
                           type: object
@@ -1407,7 +1428,7 @@ spec:
                 completionTime:
                   type: string
                   format: date-time
-                  description: Time at which the operator observed that the restore had succeeded or failed.
+                  description: Time at which the operator observed that the restore had finished.
                 conditions:
                   type: array
                   items:
@@ -1443,7 +1464,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: Conditions of the restore. Reconciling is set while the restore is in progress, and Complete or Failed is set when it finishes. Stalled is set if the restore has failed or needs user action.
+                  description: Conditions of the restore. Reconciling is set while the restore is in progress, and Complete or Failed is set when it finishes. A canceled restore has Failed. Stalled is set if the restore has failed or needs user action.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -39,7 +39,27 @@ public sealed record InPlaceRestoreStatus
     [Doc("Retired members whose volumes are the fallback of the restore. Absent once it has bootstrapped.")]
     public IReadOnlyList<string>? Retired { get; init; }
 
+    [JsonPropertyName("fallback")]
+    [Doc("What a cancellation returns to. Absent if version 0.1.0 started the restore.")]
+    public FallbackStatus? Fallback { get; init; }
+
     [JsonPropertyName("startTime")]
     [Doc("Time at which the restore started. It is recorded before the first change is made.")]
     public DateTime? StartedAt { get; init; }
+}
+
+/// <summary>Describes the last incarnation that had bootstrapped when an in-place restore started.</summary>
+public sealed record FallbackStatus
+{
+    [JsonPropertyName("lastMember")]
+    [Doc("The highest member number of that incarnation.")]
+    public int LastMember { get; init; }
+
+    [JsonPropertyName("members")]
+    [Doc("Its members that had a volume.")]
+    public required IReadOnlyList<string> Members { get; init; }
+
+    [JsonPropertyName("inPlaceRestore")]
+    [Doc("The restore that started it, without that restore's own fallback.")]
+    public InPlaceRestoreStatus? InPlaceRestore { get; init; }
 }

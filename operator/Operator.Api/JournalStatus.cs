@@ -38,6 +38,14 @@ public sealed record JournalStatus
     [Doc("The StoreRestore that started the current incarnation. Absent in the first incarnation.")]
     public InPlaceRestoreStatus? InPlaceRestore { get; init; }
 
+    [JsonPropertyName("canceledRestore")]
+    [Doc("The latest StoreRestore that was canceled after it had started.")]
+    public CanceledRestoreStatus? CanceledRestore { get; init; }
+
+    [JsonPropertyName("revisionFloor")]
+    [Doc("The revision that the members must exceed before they serve. Present until they have done so.")]
+    public long? RevisionFloor { get; init; }
+
     [JsonPropertyName("quiesce")]
     [Doc("Present while the members must not serve clients, because a StoreRestore takes its final safety backup.")]
     public QuiesceStatus? Quiesce { get; init; }
@@ -105,6 +113,10 @@ public sealed record JournalStatus
     [JsonPropertyName("monitored")]
     [Doc("True if a PodMonitor may exist for this cluster.")]
     public bool? Monitored { get; init; }
+
+    [JsonPropertyName("agentsSeparated")]
+    [Doc("True if the backup agents run in their own pods, because an agent could exceed the storage limit of a pod.")]
+    public bool? AgentsSeparated { get; init; }
 
     /// <summary>
     /// Applies <paramref name="change"/> to the journal. Returns <c>null</c> if the result is empty, so that the field

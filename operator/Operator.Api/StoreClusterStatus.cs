@@ -193,6 +193,22 @@ public sealed record StoreClusterStatus
         init => Journal = JournalStatus.Modify(Journal, journal => journal with { InPlaceRestore = value });
     }
 
+    /// <inheritdoc cref="JournalStatus.CanceledRestore"/>
+    [JsonIgnore]
+    public CanceledRestoreStatus? CanceledRestore
+    {
+        get => Journal?.CanceledRestore;
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { CanceledRestore = value });
+    }
+
+    /// <inheritdoc cref="JournalStatus.RevisionFloor"/>
+    [JsonIgnore]
+    public long? RevisionFloor
+    {
+        get => Journal?.RevisionFloor;
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { RevisionFloor = value });
+    }
+
     /// <inheritdoc cref="JournalStatus.Quiesce"/>
     [JsonIgnore]
     public QuiesceStatus? Quiesce
@@ -332,7 +348,7 @@ public sealed record RemovedMemberStatus
 
     [Doc(
         "Machine-readable reason for the removal: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged,"
-            + " RemovedExternally, ReplacedOnRequest, Relocated, Restored or Repaired."
+            + " RemovedExternally, ReplacedOnRequest, Relocated, Restored, Canceled or Repaired."
     )]
     public required Reason Reason { get; init; }
 

@@ -20,7 +20,8 @@ namespace Operator.Api;
     "Phase",
     "string",
     ".status.phase",
-    Description = "Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed"
+    Description = "Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded, Failed, Canceling or"
+        + " Canceled"
 )]
 [PrinterColumn("Time", "string", ".spec.time", Description = "Point in time to restore")]
 [PrinterColumn(
@@ -47,7 +48,7 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
 
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [Doc("Specification of the restore. All fields except 'confirm' and 'keepSafetyBackup' are immutable.")]
+    [Doc("Specification of the restore. All fields except 'cancel', 'confirm' and 'keepSafetyBackup' are immutable.")]
     [Cel(
         "has(self.clusterRef) == has(oldSelf.clusterRef) && (!has(self.clusterRef) || self.clusterRef =="
             + " oldSelf.clusterRef)"
@@ -72,7 +73,8 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
             + " && has(self.locationAsOf) == has(oldSelf.locationAsOf) && (!has(self.locationAsOf) ||"
             + " self.locationAsOf == oldSelf.locationAsOf)"
             + " && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)",
-        "all fields of a StoreRestore except 'confirm' and 'keepSafetyBackup' are immutable; create a new one"
+        "all fields of a StoreRestore except 'cancel', 'confirm' and 'keepSafetyBackup' are immutable; create a new"
+            + " one"
     )]
     [Cel(
         "!has(oldSelf.keepSafetyBackup) || oldSelf.keepSafetyBackup || (has(self.keepSafetyBackup) &&"
@@ -122,6 +124,10 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
         + " has(self.from.volume)))",
     "locationAsOf requires a restore of a cluster from a bucket or container with versioning"
 )]
+[Cel(
+    "!has(self.cancel) || !(has(self.member) || has(self.tenantRef))",
+    "only a restore of a cluster from a backup can be canceled; remove 'cancel'"
+)]
 public sealed record StoreRestoreSpec
 {
     /// <summary>The value of <see cref="Member"/> that selects the most up-to-date surviving member.</summary>
@@ -130,6 +136,9 @@ public sealed record StoreRestoreSpec
     public const string Required = "Required",
         IfPossible = "IfPossible",
         None = "None";
+
+    public const string IfUnused = "IfUnused",
+        DiscardWrites = "DiscardWrites";
 
     [Doc("The StoreCluster to restore. It must be in the same namespace.")]
     public ClusterReference? ClusterRef { get; init; }
@@ -229,7 +238,7 @@ public sealed record StoreRestoreSpec
     [Doc(
         "Stop the members without first reading the backups in a separate pod. Set it if that pod cannot run, for"
             + " example because of a ResourceQuota. If the backups are unusable, the cluster is then down until you"
-            + " restore other backups or abandon the restore."
+            + " restore other backups or cancel the restore."
     )]
     public bool? SkipSourceCheck { get; init; }
 
@@ -244,6 +253,14 @@ public sealed record StoreRestoreSpec
         MaxLength = 100
     )]
     public string? Confirm { get; init; }
+
+    [Doc(
+        "Cancels the restore, and returns the cluster to its previous volumes. IfUnused does so only until the restored"
+            + " cluster serves. DiscardWrites also does so later, until those volumes are released or another restore"
+            + " starts. The writes to the restored cluster then remain only in its backups and its retained volumes."
+    )]
+    [OneOf(IfUnused, DiscardWrites)]
+    public string? Cancel { get; init; }
 }
 
 public sealed record StoreRestoreStatus
@@ -254,20 +271,23 @@ public sealed record StoreRestoreStatus
         Restoring = "Restoring",
         Joining = "Joining",
         Succeeded = "Succeeded",
-        Failed = "Failed";
+        Failed = "Failed",
+        Canceling = "Canceling",
+        Canceled = "Canceled";
 
     [JsonIgnore]
-    public bool IsFinished => Phase is Succeeded or Failed;
+    public bool IsFinished => Phase is Succeeded or Failed or Canceled;
 
     /// <summary>Whether the restore has been confirmed and has not finished.</summary>
     [JsonIgnore]
-    public bool IsInProgress => Phase is TakingSafetyBackup or Restoring or Joining;
+    public bool IsInProgress => Phase is TakingSafetyBackup or Restoring or Joining or Canceling;
 
     [Doc("The generation of the spec that this status describes.")]
     public long? ObservedGeneration { get; init; }
 
     [Doc(
-        "Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed. The last two are final."
+        "Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded, Failed, Canceling or Canceled."
+            + " Failed and Canceled are final. Succeeded changes only if spec.cancel is set."
     )]
     public string? Phase { get; init; }
 
@@ -279,6 +299,9 @@ public sealed record StoreRestoreStatus
 
     [Doc("The value to set in spec.confirm to start the restore. Present once the restore has been planned.")]
     public string? Confirmation { get; init; }
+
+    [Doc("Present if spec.cancel was rejected. To try again, remove spec.cancel, and set it once this field is gone.")]
+    public RejectedCancelStatus? RejectedCancel { get; init; }
 
     [Doc("The resolved backup location and recovery point.")]
     public RestoreSpec? Source { get; init; }
@@ -328,15 +351,25 @@ public sealed record StoreRestoreStatus
     public DateTime? StartedAt { get; init; }
 
     [JsonPropertyName("completionTime")]
-    [Doc("Time at which the operator observed that the restore had succeeded or failed.")]
+    [Doc("Time at which the operator observed that the restore had finished.")]
     public DateTime? CompletedAt { get; init; }
 
     [Doc(
         "Conditions of the restore. Reconciling is set while the restore is in progress, and Complete or Failed is set"
-            + " when it finishes. Stalled is set if the restore has failed or needs user action."
+            + " when it finishes. A canceled restore has Failed. Stalled is set if the restore has failed or needs user"
+            + " action."
     )]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
+}
+
+public sealed record RejectedCancelStatus
+{
+    [Doc("The value of spec.cancel that was rejected.")]
+    public required string Request { get; init; }
+
+    [Doc("Explains why the restore was not canceled, and what to do instead.")]
+    public required string Message { get; init; }
 }
 
 public sealed record TenantRestoreStatus

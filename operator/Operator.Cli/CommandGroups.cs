@@ -45,7 +45,7 @@ static class CommandGroups
                 ),
                 Define(
                     "check",
-                    "Validate manifests with a server-side dry run",
+                    "Validate manifests, and check them against the limits of their namespace",
                     CheckCommand.RunAsync,
                     [CheckCommand.Filename, Output]
                 ),
@@ -136,6 +136,12 @@ static class CommandGroups
                     "Replace all data of the cluster with a backup, or recover from a quorum loss",
                     RestoreCommand.RunForClusterAsync,
                     [Name, .. RestoreCommand.ClusterFlags, .. WaitFlags, Yes]
+                ),
+                Define(
+                    "cancel-restore",
+                    "Return to the volumes from before the latest restore of the cluster",
+                    CancelRestoreCommand.RunAsync,
+                    [Name, .. WaitFlags, Yes]
                 ),
                 Define(
                     "restore-tenant",

@@ -37,6 +37,7 @@ public static class Planner
         new MonitoringFeature(),
         new BootstrapFeature(),
         new QuiescedPod(),
+        new RevisionFloor(),
         new ReplicationFeature(),
         new ShadowFeature(),
     ];

@@ -47,6 +47,10 @@ public static class RuleList
         new("Routing", Routing.LabelPods) { RunsWhilePaused = true },
         // The check precedes the rules that halt for a broken cluster, because another image may be the remedy.
         new("ImageCheck", ImageCheck.Reconcile),
+        // The members of a canceled restore stop before any rule starts the previous ones, or another restore.
+        new(RuleNames.Cancel, CancelRules.Reconcile) { Blocking = Blocking.Always },
+        // Agents follow their members through the rules below, which halt while members stop or are quiesced.
+        new("BackupAgents", AgentRules.Reconcile),
         // Carry out a StoreRestore. It is how a user recovers a broken cluster, so it precedes the rules that halt for
         // such a cluster, and those that would recreate the members that it stops.
         new("Quiesce", QuiesceRules.Continue) { Blocking = Blocking.Always },

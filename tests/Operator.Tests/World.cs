@@ -234,7 +234,7 @@ sealed class World
             )
             .With(new BackupObservation { Agents = agents })
             .With(new BootstrapObservation { SourceBackup = restoreBackup })
-            .With(new RestoreObservation { Approved = approved, VolumeAcceptedAt = Now });
+            .With(new RestoreObservation { Approved = approved });
         if (certificates && status?.ClusterToken is not null)
             view = IssuedCertificates.AddTo(view);
         // Simulate a successful pod dry run. The dry run is skipped for an invalid spec, because no pods can be built

@@ -56,7 +56,7 @@ static class BackupCommands
             // A repair continues the same backups, and a restore that has not started has replaced nothing.
             restore.Spec.Cluster == cluster.Name()
             && restore.Spec.Member is null
-            && restore.Status?.ClusterId is not null
+            && restore.Status is { ClusterId: not null, Phase: not StoreRestoreStatus.Canceled }
             && restore.Status.IncarnationAfter <= cluster.Status?.Incarnation
         );
         if (run.PrintsJson)

@@ -107,7 +107,7 @@ static class RestoreCommand
 
         await run.Kubectl.SetSpecAsync(restore, "confirm", confirmation);
         await OperationProgress.FollowAsync(run, restore, "confirmed", now =>
-            now.Status is { Phase: StoreRestoreStatus.Failed }
+            now.Status is { Phase: StoreRestoreStatus.Failed or StoreRestoreStatus.Canceled }
                 ? throw new PluginException($"restore failed: {now.Status.Message}")
                 : new(now.Status is { IsFinished: true }, now.Status?.Message, now.Status?.Conditions)
         );

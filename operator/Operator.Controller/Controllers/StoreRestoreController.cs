@@ -20,6 +20,7 @@ namespace Operator.Controller.Controllers;
 /// </summary>
 /// <param name="enqueueCluster">Enqueues a StoreCluster for reconciliation.</param>
 sealed class StoreRestoreController(
+    KubeApi api,
     StatusClient statuses,
     Caches caches,
     AgentClient agents,
@@ -84,7 +85,7 @@ sealed class StoreRestoreController(
     {
         var own = ObjectKey.Of(entity);
         var key = new ObjectKey(entity.Metadata.NamespaceProperty, entity.Spec.Cluster);
-        var pods = caches.MemberPods(key);
+        var pods = caches.MemberAndAgentPods(key);
         var context = new RestoreContext(
             caches.Clusters.Get(key),
             entity.Spec.Backup is { } named ? caches.Backups.Get(new ObjectKey(key.Namespace, named)) : null,
@@ -95,6 +96,8 @@ sealed class StoreRestoreController(
             RequestError = requestErrors.GetValueOrDefault(own)?.Message,
             SourceCheck = caches.SourceCheckOf(key, entity.Uid()),
             Pods = pods,
+            Claims = caches.Claims.OwnedBy(key),
+            Quotas = await ListQuotasAsync(entity, cancellation),
         };
         var now = time.GetUtcNow().UtcDateTime;
         var run = RestoreRun.Decide(entity, context, now);
@@ -105,7 +108,7 @@ sealed class StoreRestoreController(
                 return unwritten;
             if (run.Status.Phase != entity.Status?.Phase)
                 RecordEvent(context.Cluster, entity, run.Status);
-            if (run.Status.Phase == StoreRestoreStatus.Restoring)
+            if (run.Status.Phase is StoreRestoreStatus.Restoring or StoreRestoreStatus.Canceling)
                 enqueueCluster(key);
         }
 
@@ -119,6 +122,15 @@ sealed class StoreRestoreController(
             return Result.Fail(requestErrors[own] = rejected) with { RequeueAfter = WaitingInterval };
         requestErrors.TryRemove(own, out _);
         return Result.After(run.Status.IsInProgress ? InProgressInterval : WaitingInterval);
+    }
+
+    /// <summary>The quotas only add a warning to the plan, so an error does not delay the restore.</summary>
+    async Task<IReadOnlyList<V1ResourceQuota>> ListQuotasAsync(StoreRestore entity, CancellationToken cancellation)
+    {
+        if (entity.Status is { IsInProgress: true } or { IsFinished: true })
+            return [];
+        var quotas = await api.ListAsync<V1ResourceQuota>(entity.Namespace(), labels: null, fields: null, cancellation);
+        return [.. quotas.Value?.Items ?? []];
     }
 
     static StoreRestore WithHolds(StoreRestore restore, HoldRun step) =>

@@ -5,14 +5,13 @@ using Operator.Controller.Errors;
 using Operator.Controller.Informers;
 using Operator.Controller.KubernetesApi;
 using Operator.Core.Model;
-using Operator.Core.Restore;
 using Operator.Core.Workload;
 
 namespace Operator.Controller.Executors;
 
 /// <summary>
-/// Uses a server-side dry run to check that a replacement pod or PVC would be admitted before a member is stopped. The
-/// next observation includes the result.
+/// Uses a server-side dry run to check that a replacement pod would be admitted before a member is stopped. The next
+/// observation includes the result.
 /// </summary>
 sealed class DryRunExecutor(KubeApi api, Caches caches)
 {
@@ -40,21 +39,6 @@ sealed class DryRunExecutor(KubeApi api, Caches caches)
         {
             ReplacedPodUid = limiting.Count > 0 ? attempt.OldPod.Uid() : null,
         };
-        return null;
-    }
-
-    public async Task<ReconcileError?> ExecuteAsync(
-        ClusterView view,
-        DryRunVolume attempt,
-        CancellationToken cancellation
-    )
-    {
-        if (await api.DryRunAsync(attempt.Claim, cancellation) is { } error)
-            return new WrappedError(
-                $"no member is stopped, because Kubernetes rejects the additional PVC {attempt.Claim.Name()}",
-                error
-            );
-        caches.AcceptedVolumes[ObjectKey.Of(view.Cluster)] = view.ObservedAt;
         return null;
     }
 }

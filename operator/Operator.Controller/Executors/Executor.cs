@@ -10,7 +10,6 @@ using Operator.Core.Bootstrap;
 using Operator.Core.Membership;
 using Operator.Core.Model;
 using Operator.Core.Replication;
-using Operator.Core.Restore;
 using Operator.Core.Tenants;
 using Operator.Core.Upgrade;
 using Operator.Core.Workload;
@@ -50,7 +49,6 @@ sealed class Executor(
             Step.Apply { Object: V1Secret secret } => new CertificateExecutor(writer).ApplyAsync(secret),
             Step.ObjectChange change => new ObjectExecutor(writer, caches, drift).ExecuteAsync(change),
             DryRunPod attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
-            DryRunVolume attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
             Step.Journal or MintToken => throw new InvalidOperationException(
                 $"{step.GetType().Name} is written with the status, not executed"
             ),

@@ -76,9 +76,6 @@ sealed class Caches
     /// <summary>The result of the latest pod dry run, by StoreCluster.</summary>
     public ConcurrentDictionary<ObjectKey, PodDryRun> PodDryRuns { get; } = new();
 
-    /// <summary>The time of the latest successful dry run for an additional PVC, by StoreCluster.</summary>
-    public ConcurrentDictionary<ObjectKey, DateTime> AcceptedVolumes { get; } = new();
-
     public ObjectCache<StoreCluster> Clusters { get; } = new(cluster => ObjectKey.Of(cluster));
     public ObjectCache<StoreBackup> Backups { get; } = new(backup => ObjectKey.Of(backup));
     public ObjectCache<StoreBackupSchedule> Schedules { get; } = new(schedule => ObjectKey.Of(schedule));
@@ -141,6 +138,34 @@ sealed class Caches
                         || set.Metadata.Uid == owner.Uid
                     )
                 ),
+        ];
+
+    /// <summary>Returns the StatefulSets with the cluster's label, except for those of backup agents.</summary>
+    public IReadOnlyList<V1StatefulSet> MemberSets(ObjectKey cluster) =>
+        [.. StatefulSets.OwnedBy(cluster).Where(set => MemberName.FromAgentName(cluster.Name, set.Name()) is null)];
+
+    public IReadOnlyList<SeparateAgent> SeparateAgents(ObjectKey cluster) =>
+        [
+            .. from set in StatefulSets.OwnedBy(cluster)
+            let member = MemberName.FromAgentName(cluster.Name, set.Name())
+            where member is not null
+            orderby member
+            let pod = Pods.Get(cluster with { Name = member!.Value.AgentPod })
+            select new SeparateAgent(member!.Value, set, pod?.GetController()?.Uid == set.Uid() ? pod : null),
+        ];
+
+    /// <summary>
+    /// Returns the pods of the members, followed by those of the separate backup agents that the cluster owns.
+    /// </summary>
+    public IReadOnlyList<V1Pod> MemberAndAgentPods(ObjectKey cluster) =>
+        [
+            .. MemberPods(cluster),
+            .. SeparateAgents(cluster)
+                .Where(agent =>
+                    agent.StatefulSet.GetController() is { } owner && owner.Uid == Clusters.Get(cluster)?.Uid()
+                )
+                .Select(agent => agent.Pod)
+                .OfType<V1Pod>(),
         ];
 
     /// <summary>Returns a cluster's restores. Deleting one cancels it, even while its finalizer remains.</summary>

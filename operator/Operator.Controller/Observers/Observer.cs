@@ -4,11 +4,11 @@ using Operator.Controller.Informers;
 using Operator.Controller.KubernetesApi;
 using Operator.Controller.Members;
 using Operator.Core;
+using Operator.Core.Backup;
 using Operator.Core.Bootstrap;
 using Operator.Core.Lifecycle;
 using Operator.Core.Model;
 using Operator.Core.Network;
-using Operator.Core.Restore;
 using Operator.Core.Rollout;
 using Operator.Core.Tls;
 using Operator.Core.Upgrade;
@@ -39,6 +39,7 @@ sealed class Observer(
     readonly ReferencedSecretObserver referencedSecrets = new(api);
     readonly VolumeAffinityObserver volumeAffinity = new(api);
     readonly NodeObserver nodes = new(api);
+    readonly RestoreObserver restores = new(api, caches);
     readonly ReplicationObserver replication = new(api, members, authentication);
     readonly TenantsObserver tenants = new(api, caches, members, hosts);
 
@@ -57,12 +58,6 @@ sealed class Observer(
         var (claims, unlabeled) = cluster.Status?.ClusterToken is null
             ? await ListLiveClaimsAsync(key, cancellation)
             : (caches.Claims.OwnedBy(key), await UnlabeledClaimsAsync(cluster, cancellation));
-        var approved = caches
-            .RestoresOf(key)
-            .Where(restore => restore.Status is { Phase: StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining })
-            .OrderByDescending(restore => restore.Status!.IncarnationAfter)
-            .ThenBy(restore => restore.Metadata.Name, StringComparer.Ordinal)
-            .FirstOrDefault();
         var view = AcceptedSpec.Resolve(
             new ClusterView
             {
@@ -71,7 +66,8 @@ sealed class Observer(
                 Rules = RuleList.All,
                 ObservedAt = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds()),
                 DefaultImage = defaultImage,
-                StatefulSets = caches.StatefulSets.OwnedBy(key),
+                StatefulSets = caches.MemberSets(key),
+                SeparateAgents = caches.SeparateAgents(key),
                 Revisions = caches.Revisions.OwnedBy(key),
                 Pods = pods,
                 Claims = claims,
@@ -95,13 +91,7 @@ sealed class Observer(
                 ? caches.Backups.Get(new ObjectKey(key.Namespace, source))
                 : null,
         };
-        var restore = new RestoreObservation
-        {
-            Approved = approved,
-            SourceCheck = caches.SourceCheckOf(key, approved?.Uid()),
-            FinishedCheck = caches.SourceCheckOf(key, cluster.Status?.InPlaceRestore?.Uid),
-            VolumeAcceptedAt = caches.AcceptedVolumes.TryGetValue(key, out var accepted) ? accepted : null,
-        };
+        var restore = restores.ReadCaches(cluster);
         // Switch to the accepted spec, so that the remaining observers read the objects that it references.
         cluster = view.Cluster;
         view = await secrets.AddToAsync(view, cancellation);
@@ -133,7 +123,9 @@ sealed class Observer(
             VolumeNodes = await volumeAffinity.ObserveAsync(view, cancellation),
         };
         var responding = Responding(responses).Select(response => (response.Name, response.Address));
-        var current = pods.Where(pod => !view.IsRetired(MemberName.FromPodName(key.Name, pod.Metadata.Name)));
+        var current = caches
+            .MemberAndAgentPods(key)
+            .Where(pod => !view.IsRetired(AgentContainer.MemberOf(key.Name, pod)));
         // Tenants are observed only in an authenticated primary, so these two observations are added right away.
         var auth = passwords is null
             ? null
@@ -158,11 +150,11 @@ sealed class Observer(
             Upgrade = observed.Observations.Upgrade,
             Versions = observed.Observations.Versions,
             Nodes = await nodes.ObserveAsync(view, cancellation),
-            Tls = view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) },
+            Tls = view.Tls with { Handshakes = await handshakes.ProbeAsync(observed, cancellation) },
             Backup = backup with { Agents = await agents.GetReportsAsync(key, [.. current], cancellation) },
             Rollout = new RolloutObservation { IsAdmitted = hasRolloutSlot() },
         };
-        return observed with { Observations = observations };
+        return await restores.AddLiveStateAsync(observed with { Observations = observations }, cancellation);
     }
 
     /// <summary>
@@ -262,7 +254,6 @@ sealed class Observer(
         warnings.Forget(key);
         referencedSecrets.Forget(key);
         caches.PodDryRuns.TryRemove(key, out _);
-        caches.AcceptedVolumes.TryRemove(key, out _);
         volumeAffinity.Forget(key);
     }
 

@@ -186,6 +186,7 @@ sealed partial class OperatorService(
             log
         );
         var restores = new StoreRestoreController(
+            api,
             statuses,
             caches,
             agents,

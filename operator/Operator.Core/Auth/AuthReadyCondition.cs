@@ -73,12 +73,14 @@ static class AuthReadyCondition
     }
 
     /// <summary>
-    /// Returns the condition if the spec requires authentication but it is not enabled yet. Such a cluster is not
-    /// ready.
+    /// Returns the condition if the spec requires authentication but it has not been set up for this data yet. Such a
+    /// cluster is not ready. Restored data has authentication enabled from the start, but with the backup's passwords.
     /// </summary>
     public static ConditionValue? Missing(Diagnosis diagnosis) =>
         diagnosis.View.Spec.IsAuthRequested
-        && diagnosis.View.Auth is not { Enabled: true }
+        && diagnosis.View
+            is { Auth: not { Enabled: true } }
+                or { IsPrimary: true, Status.Auth: null or { RootSecretVersion: null } }
         && Evaluate(diagnosis) is { Status: not "True" } value
             ? value
             : null;

@@ -55,11 +55,15 @@ static class SeedRules
     /// routes only to ready pods.
     /// </summary>
     static bool HasNeverServed(V1Pod pod, V1PersistentVolumeClaim claim) =>
-        pod.Metadata.CreationTimestamp - claim.Metadata.CreationTimestamp <= MaxCreationGap
+        IsFirstPod(pod, claim)
         && !Conditions.IsReady(pod)
         && PodHealth.StoreStatus(pod)
             is null
                 or { Started: not true, Ready: false, RestartCount: 0, LastState: null or { Terminated: null } };
+
+    /// <summary>Returns whether no other pod has used the volume before.</summary>
+    public static bool IsFirstPod(V1Pod pod, V1PersistentVolumeClaim claim) =>
+        pod.Metadata.CreationTimestamp - claim.Metadata.CreationTimestamp <= MaxCreationGap;
 
     static Decision? TearDown(ClusterView view, MemberHealth seed)
     {

@@ -55,6 +55,9 @@ public sealed record ClusterView
     /// <summary>The pods that were created by the cluster's StatefulSets but have lost the cluster's labels.</summary>
     public IReadOnlyList<V1Pod> UnlabeledPods { get; init; } = [];
 
+    /// <summary>The backup agents with their own pods. The other lists contain only the objects of members.</summary>
+    public IReadOnlyList<SeparateAgent> SeparateAgents { get; init; } = [];
+
     /// <summary>The ControllerRevisions that store earlier specs. See <see cref="SpecRevisions"/>.</summary>
     public IReadOnlyList<V1ControllerRevision> Revisions { get; init; } = [];
 
@@ -141,11 +144,14 @@ public sealed record ClusterView
         Pods.Select(pod => pod.Spec).Concat(StatefulSets.Select(set => set.Spec?.Template?.Spec));
 
     /// <summary>
-    /// Returns whether the name belongs to a member from before the last StoreRestore. Returns <c>false</c> for
-    /// <c>null</c>.
+    /// Returns whether the name belongs to a member from before the last StoreRestore, or to one of a canceled
+    /// StoreRestore. Returns <c>false</c> for <c>null</c>.
     /// </summary>
     public bool IsRetired(MemberName? name) =>
-        name is { Number: var number } && number <= Status.InPlaceRestore?.RetiredThrough;
+        name?.Number <= Status.InPlaceRestore?.RetiredThrough || IsOfCanceledRestore(name);
+
+    public bool IsOfCanceledRestore(MemberName? name) =>
+        name is { Number: var number } && Status.CanceledRestore?.Includes(number) == true;
 
     static readonly StoreClusterStatus Empty = new();
 

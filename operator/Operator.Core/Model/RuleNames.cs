@@ -6,6 +6,7 @@ namespace Operator.Core.Model;
 static class RuleNames
 {
     public const string Bootstrap = nameof(Bootstrap);
+    public const string Cancel = nameof(Cancel);
     public const string Force = nameof(Force);
     public const string Identity = nameof(Identity);
     public const string Ownership = nameof(Ownership);

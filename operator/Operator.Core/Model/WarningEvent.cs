@@ -57,7 +57,11 @@ public sealed record WarningEvent(string Uid, string EventReason, string Message
                 new Health(
                     MemberState.Failed,
                     Reason.PodRejected,
-                    $"pod {member.Pod} was rejected ({PodHealth.ResourceAdvice(set.Spec.Template.Spec)}): {message}"
+                    // A StatefulSet creates the PVC before the pod.
+                    claim is null
+                        ? $"PVC {member.Claim} was rejected (check the storage quota): {message}"
+                        : $"pod {member.Pod} was rejected ({PodHealth.ResourceAdvice(set.Spec.Template.Spec)}):"
+                            + $" {message}"
                 ),
             var reason
                 when reason.IsAnyOf(Reason.Unschedulable, Reason.Starting)

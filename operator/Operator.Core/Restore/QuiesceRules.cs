@@ -21,9 +21,13 @@ static class QuiesceRules
     /// <summary>The time for the members to stop, which takes up to 1 minute, and to start, which takes 5.</summary>
     static readonly TimeSpan RestartAllowance = TimeSpan.FromMinutes(10);
 
-    /// <summary>Returns whether the restore has a safety backup that clients could still make incomplete.</summary>
-    public static bool IsRequired(StoreRestoreStatus restore) =>
-        restore is { QuiescedAt: not null } or { SafetyBackup.Phase: StoreBackupStatus.Succeeded };
+    /// <summary>
+    /// Returns whether the restore has a safety backup that clients could still make incomplete. A restore that was
+    /// confirmed while another one was stuck has no first backup, but needs the final one if that other was canceled.
+    /// </summary>
+    public static bool IsRequired(StoreRestore restore, StoreCluster cluster) =>
+        restore.Status is { QuiescedAt: not null } or { SafetyBackup.Phase: StoreBackupStatus.Succeeded }
+        || (restore.Status!.SafetyBackup is null && SafetyBackup.IsNeeded(restore.Spec, cluster));
 
     /// <summary>Returns the step that starts an attempt. The backup may take twice as long as the first one.</summary>
     public static Decision? Start(ClusterView view, StoreRestore restore)

@@ -20,9 +20,16 @@ public sealed record RestoreObservation : Observation.OfRestore
     public V1Pod? FinishedCheck { get; init; }
 
     /// <summary>
-    /// The time of the last successful dry run for an additional PVC, or <c>null</c> if no dry run has succeeded.
+    /// The result of this reconcile's dry run of <see cref="RestoreRules.VolumeToCheck"/>, or <c>null</c> if Kubernetes
+    /// has not rejected that PVC.
     /// </summary>
-    public DateTime? VolumeAcceptedAt { get; init; }
+    public Decision.Decline? VolumeRejection { get; init; }
+
+    /// <summary>The StoreRestore that started the current incarnation, if it is cached.</summary>
+    public StoreRestore? Started { get; init; }
+
+    /// <summary>Whether that StoreRestore has been deleted. It is observed only until the bootstrap.</summary>
+    public bool IsStartedDeleted { get; init; }
 }
 
 public static class RestoreView

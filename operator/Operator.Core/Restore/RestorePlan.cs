@@ -256,8 +256,8 @@ static class RestorePlan
                     + $" {Format(after)}. Create a new StoreRestore with one of these times";
         }
         var formerIdHint = status.InPlaceRestore?.FormerClusterId is { } former
-            ? $"; before its last restore, the cluster had ID {former}, so create a new StoreRestore with that"
-                + $" backupSetID"
+            ? $"; before its last restore, the cluster had ID {former}. To use those backups, create a new StoreRestore"
+                + $" with that cluster ID in backupSetID"
             : "";
         // If the list has reached its maximum length, it may be truncated, and older recovery points may exist.
         return older.Count == RecoveryWindow.MaxCount

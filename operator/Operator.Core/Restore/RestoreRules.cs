@@ -20,18 +20,12 @@ namespace Operator.Core.Restore;
 ///    the new cluster is running behind the same Services.
 /// 3. The bootstrap rule creates the seed member as usual, with a new member number and the restore init container.
 /// 4. Once the cluster has bootstrapped, the Scale and Join rules add the other members. The old volumes stay until a
-///    user releases them.
+///    user releases them. Until then, <see cref="CancelRules"/> can return to them.
 /// Old and new members can never form a cluster together. They have different tokens and therefore different cluster
 /// IDs, and member numbers are never reused.
 /// </remarks>
-static class RestoreRules
+public static class RestoreRules
 {
-    /// <summary>
-    /// How long a successful dry run for an additional PVC remains valid. The period begins at the start of the
-    /// reconcile that performed the dry run, and a reconcile may take a minute.
-    /// </summary>
-    static readonly TimeSpan DryRunValidity = TimeSpan.FromMinutes(2);
-
     public static Decision? Begin(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
@@ -39,9 +33,7 @@ static class RestoreRules
             view.Restore.Approved is not { Status: { IncarnationAfter: { } next, Source: { } source } approved } restore
         )
             return null;
-        // Incarnation numbers start over when a StoreCluster is recreated. Comparing the UID prevents an earlier
-        // confirmation from applying to the recreated cluster.
-        if (next == view.Incarnation + 1 && approved.ClusterUid == view.Cluster.Metadata.Uid)
+        if (IsDue(view, approved))
             return Start(diagnosis, restore, source);
 
         // Resume a restore whose status was lost. The cluster token and the incarnation have already been recovered
@@ -53,6 +45,13 @@ static class RestoreRules
             ? new ResumeInPlaceRestore(source, RecoverStatus(view, restore, approved))
             : null;
     }
+
+    /// <summary>
+    /// Incarnation numbers start over when a StoreCluster is recreated. Comparing the UID prevents an earlier
+    /// confirmation from applying to the recreated cluster.
+    /// </summary>
+    static bool IsDue(ClusterView view, StoreRestoreStatus approved) =>
+        approved.IncarnationAfter == view.Incarnation + 1 && approved.ClusterUid == view.Cluster.Metadata.Uid;
 
     /// <summary>
     /// Returns a message with a remedy if stopping the members would destroy a volume, or <c>null</c> otherwise. A PVC
@@ -73,25 +72,31 @@ static class RestoreRules
     {
         var view = diagnosis.View;
         var begin = new BeginInPlaceRestore(source, CreateStatus(view, restore, restore.Status!));
-        // The checks have passed, and the Quiesce rule has waited for the backup.
+        // The checks have passed, and the Quiesce rule has waited for the backup. The quota may have filled up since.
         if (view.Status.Quiesce is not null)
-            return begin;
-        var mustQuiesce = QuiesceRules.IsRequired(restore.Status!);
+            return view.Restore.VolumeRejection?.Reason == Reason.QuotaExceeded ? new EndQuiesce() : begin;
+        var mustQuiesce = QuiesceRules.IsRequired(restore, view.Cluster);
         // The status was lost, and the members that are serving must be found again first.
         if (mustQuiesce && !view.IsBootstrapped)
             return null;
         if (view.IsBootstrapped && FindDataAtRisk(diagnosis) is { } risk)
             return new Decision.Decline(Reason.VolumeDeleting, risk);
-        if (SourceCheck.Require(view, restore, source) is { } check)
+        if ((view.Restore.VolumeRejection ?? SourceCheck.Require(view, restore, source)) is { } check)
             return check;
-        if (!(view.ObservedAt - view.Restore.VolumeAcceptedAt < DryRunValidity))
-            return new DryRunVolume(NextVolume(view));
         return mustQuiesce ? QuiesceRules.Start(view, restore) : begin;
     }
 
-    /// <summary>Returns the PVC that the next member's StatefulSet would create.</summary>
-    static V1PersistentVolumeClaim NextVolume(ClusterView view)
+    /// <summary>
+    /// Returns the PVC that the seed's StatefulSet would create, or <c>null</c> if no restore is about to start.
+    /// </summary>
+    public static V1PersistentVolumeClaim? VolumeToCheck(ClusterView view)
     {
+        if (
+            view is not { Status.ClusterToken: not null, Restore.Approved.Status: { Source: not null } approved }
+            || !IsDue(view, approved)
+            || SpecValidation.Check(view) is not null
+        )
+            return null;
         var next = MemberNumbers.Next(view);
         var mode = BootstrapMode.Existing(next, view.Namespace);
         var claim = DesiredStatefulSet.Member(view, next, mode, set: null).Spec.VolumeClaimTemplates[0];
@@ -103,24 +108,23 @@ static class RestoreRules
     /// <summary>
     /// Deletes the StatefulSets of the previous incarnation, and then waits for their pods to terminate.
     /// </summary>
-    public static Decision? Retire(Diagnosis diagnosis)
+    public static Decision? Retire(Diagnosis diagnosis) =>
+        Stop(diagnosis.View, diagnosis.View.IsRetired, "the previous incarnation");
+
+    /// <summary>Stops the selected members. Returns <c>null</c> once none of their pods is left.</summary>
+    internal static Decision? Stop(ClusterView view, Func<MemberName?, bool> selects, string owner)
     {
-        var view = diagnosis.View;
-        if (view.Status.InPlaceRestore is null)
-            return null;
         var former =
             from set in view.StatefulSets
             where view.Owns(set) && set.Metadata.DeletionTimestamp is null
             let member = MemberName.Parse(view.Name, set.Metadata.Name)
-            where view.IsRetired(member)
+            where selects(member)
             select new Step.DeleteStatefulSet(member.Value, set.Metadata.Uid);
         if (view.NextStep(former) is { } delete)
             return delete;
 
-        var left = view.Pods.FirstOrDefault(pod =>
-            view.IsRetired(MemberName.FromPodName(view.Name, pod.Metadata.Name))
-        );
-        return left is null ? null : PodRemoval.Await(view, left, qualifier: " of the previous incarnation");
+        var left = view.Pods.FirstOrDefault(pod => selects(MemberName.FromPodName(view.Name, pod.Metadata.Name)));
+        return left is null ? null : PodRemoval.Await(view, left, qualifier: $" of {owner}");
     }
 
     /// <summary>
@@ -159,6 +163,7 @@ static class RestoreRules
                     .Distinct()
                     .Order(StringComparer.Ordinal),
             ],
+            Fallback = FallbackOf(view),
             StartedAt = view.ObservedAt,
         };
     }
@@ -200,21 +205,37 @@ static class RestoreRules
                     .Order()
                     .Select(member => member.ToString()),
             ],
+            Fallback = new()
+            {
+                LastMember = seed - 1,
+                Members = MembersWithVolumes(view, mark => mark.ClusterId is { } id && id == approved.ClusterId),
+            },
             StartedAt = view.ObservedAt,
         };
     }
 
-    /// <summary>
-    /// Returns the highest revision among the voters' median, the backups and the high-water mark. The actual
-    /// revision may be higher, because some members lag and writes continue until the last member stops. The restore
-    /// allows for that difference by increasing the revision by one billion.
-    /// </summary>
+    /// <summary>If the current incarnation never bootstrapped, the fallback of its restore is passed on.</summary>
+    static FallbackStatus FallbackOf(ClusterView view) =>
+        view is { IsBootstrapped: false, Status.InPlaceRestore: { } unfinished }
+            ? unfinished.Fallback
+                ?? new() { LastMember = unfinished.RetiredThrough, Members = unfinished.Retired ?? [] }
+            : new()
+            {
+                LastMember = MemberNumbers.Next(view).Number - 1,
+                Members = MembersWithVolumes(view, mark => mark.Token == view.Status.ClusterToken),
+                InPlaceRestore = view.Status.InPlaceRestore is { } earlier ? earlier with { Fallback = null } : null,
+            };
+
+    static List<string> MembersWithVolumes(ClusterView view, Func<VolumeIdentity, bool> selects) =>
+        [
+            .. RetainedData
+                .FindAll(view)
+                .Where(data => selects(data.Mark))
+                .SelectMany(data => data.Members)
+                .Take(MemberList.MaxMembers)
+                .Select(member => member.ToString()),
+        ];
+
     static long HighestRevision(ClusterView view, StoreRestoreStatus approved) =>
-        new[]
-        {
-            Median.Of(view.Reports.Values.Where(report => !report.Learner).Select(report => report.Revision)),
-            view.Status.Backup?.RecoverableRevision ?? 0,
-            approved.CurrentRevision ?? 0,
-            RevisionHighWater.Recorded(view),
-        }.Max();
+        Math.Max(RevisionHighWater.Highest(view), approved.CurrentRevision ?? 0);
 }

@@ -3,6 +3,7 @@ using Operator.Api;
 using Operator.Core.Backup;
 using Operator.Core.Model;
 using Operator.Core.Replication;
+using Operator.Core.Storage;
 
 namespace Operator.Core.Restore;
 
@@ -26,8 +27,14 @@ public sealed record RestoreContext(
     /// <summary>The pod that checks the backups before the members stop, if it exists.</summary>
     public V1Pod? SourceCheck { get; init; }
 
-    /// <summary>The members' pods, from which <see cref="Agents"/> were read.</summary>
+    /// <summary>The pods of the members and their agents, from which <see cref="Agents"/> were read.</summary>
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
+
+    /// <summary>The cluster's PVCs.</summary>
+    public IReadOnlyList<V1PersistentVolumeClaim> Claims { get; init; } = [];
+
+    /// <summary>The ResourceQuotas of the namespace. They are read only until the restore is confirmed.</summary>
+    public IReadOnlyList<V1ResourceQuota> Quotas { get; init; } = [];
 }
 
 /// <summary>
@@ -41,7 +48,8 @@ public sealed record RestoreContext(
 /// 3. The phase changes to Restoring, which triggers the StoreCluster's planner (see <see cref="RestoreRules"/>). The
 ///    planner makes all changes and records them in the status of the StoreCluster. It first quiesces the members, and
 ///    waits for the final safety backup.
-/// 4. From then on, this class only tracks the progress until the cluster is ready.
+/// 4. From then on, this class only tracks the progress until the cluster is ready. <see cref="CancelRun"/> takes over
+///    at any step, and also afterward, if spec.cancel is set.
 /// The confirmation value includes the incarnation that the restore replaces. The first change to the cluster
 /// increments the incarnation, so a confirmation cannot be reused.
 /// </remarks>
@@ -55,10 +63,13 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
     public static RestoreRun Decide(StoreRestore restore, RestoreContext context, DateTime now)
     {
         var status = restore.Status ?? new StoreRestoreStatus();
-        if (status.IsFinished)
+        if (status.Phase is StoreRestoreStatus.Failed or StoreRestoreStatus.Canceled)
             return new RestoreRun(status);
-        if (StaleConfirmation(restore, status, context.Cluster) is { } stale)
+        if (!status.IsFinished && StaleConfirmation(restore, status, context.Cluster) is { } stale)
             return new RestoreRun(Fail(status, stale, now));
+        status = CancelRun.Decide(restore, status, context, now);
+        if (status is { IsFinished: true } or { Phase: StoreRestoreStatus.Canceling })
+            return new RestoreRun(status);
         if (status.Phase == StoreRestoreStatus.TakingSafetyBackup)
             return SafetyBackup.TakeFirst(restore, status, context, now);
         var isRepair = restore.Spec.Member is not null;
@@ -154,7 +165,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
             return planned with
             {
                 Phase = StoreRestoreStatus.AwaitingConfirmation,
-                Message = ConfirmationPrompt(restore.Spec, cluster, planned),
+                Message = ConfirmationPrompt(restore.Spec, cluster, planned) + QuotaWarning(cluster, context),
             };
         return SafetyBackup.IsNeeded(restore.Spec, cluster)
             ? planned with
@@ -191,6 +202,19 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
             + SiteAdvice.BeforeRepair(cluster);
     }
 
+    static string QuotaWarning(StoreCluster cluster, RestoreContext context)
+    {
+        var storage = cluster.Spec.Storage;
+        // Without a class in the spec, the existing volumes show which one is the default.
+        var storageClass = storage.StorageClassName
+            ?? context.Claims.MaxBy(claim => claim.CreationTimestamp())?.Spec?.StorageClassName;
+        var size = storage.Size.ToResourceQuantity().ToDecimal();
+        return VolumeQuota.Shortfall(context.Quotas, storageClass, size, cluster.Spec.Replicas) is { } shortfall
+            ? $". {shortfall}, so raise that quota first. The restore needs one volume to start, and members without"
+                + " room join only after you release the previous volumes"
+            : "";
+    }
+
     static long? RevisionOf(RestoreContext context) =>
         context.Agents.TrustedReport() is not null
             ? Median.Of(
@@ -211,6 +235,13 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
         var ready = Conditions.Find(seen.Conditions, ConditionTypes.Ready);
         if (seen.InPlaceRestore?.Uid != restore.Metadata.Uid)
         {
+            if (IncarnationOf(cluster) >= status.IncarnationAfter && seen.CanceledRestore is not null)
+                return Fail(
+                    status,
+                    $"StoreCluster {restore.Spec.Cluster} has changed its incarnation since the confirmation, so this"
+                        + $" StoreRestore made no changes; create a new one",
+                    now
+                );
             return IncarnationOf(cluster) >= status.IncarnationAfter && seen.InPlaceRestore is { } other
                 ? Fail(
                     status,
@@ -276,32 +307,21 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
     static string RestoringMessage(StoreRestoreStatus status, StoreCluster cluster)
     {
         var ready = Conditions.Find(cluster.Status!.Conditions, ConditionTypes.Ready);
-        if (Reasons.FromCondition(ready) == Reason.RestoreFailed)
+        var reason = Reasons.FromCondition(ready);
+        if (reason == Reason.RestoreFailed)
             return $"{ready!.Message}. To restore a different state, delete this StoreRestore and create a new"
-                + $" one{SafetyBackupNote(status)}{FallbackAdvice(cluster)}";
+                + $" one{SafetyBackupNote(status)}{CancelRun.Advice(cluster)}";
         return RestorePlan.CheckNotStopped(cluster)
-            ?? ready?.Message
-            ?? "stopping the members of the previous incarnation";
-    }
-
-    /// <summary>
-    /// Returns the instructions for reverting to the old volumes. Users need this option if no backup is usable,
-    /// because another StoreRestore would fail as well.
-    /// </summary>
-    static string FallbackAdvice(StoreCluster cluster)
-    {
-        if (cluster.Status!.InPlaceRestore!.Retired is not { Count: > 0 } retired)
-            return "";
-        var keep = cluster.Spec.DeletesData ? "set spec.storage.retentionPolicy.whenDeleted to Retain, then " : "";
-        return $". To return to the previous data, {keep}delete StoreCluster {cluster.Metadata.Name} and apply it"
-            + $" again; the volumes of {string.Join(", ", retired)} are untouched";
+            ?? (ready?.Message ?? "stopping the members of the previous incarnation")
+                + (reason.IsFault ? CancelRun.Advice(cluster) : "");
     }
 
     /// <summary>The retained volumes may also occupy the quota or capacity that the new members need.</summary>
     static string ReleaseAdvice(StoreCluster cluster) =>
         cluster.Status!.RetainedVolumes is { Count: > 0 }
             ? $". The previous volumes are retained; to delete them, run 'kubectl storecluster release-volumes"
-                + $" {cluster.Name()} -n {cluster.Namespace()}'"
+                + $" {cluster.Name()} -n {cluster.Namespace()}'. Until then, {CancelRun.Command(cluster)} returns to"
+                + " them"
             : "";
 
     static string UndoAdvice(StoreRestore restore, StoreRestoreStatus status) =>
@@ -312,7 +332,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
 
     static string SafetyBackupNote(StoreRestoreStatus status) =>
         status.SafetyBackup is { Id: { } id } safety
-            ? $"; the previous data is in the backups of cluster {safety.BackupSetId} at {safety.Location}, with full"
+            ? $"; the previous data is in backup set {safety.BackupSetId} at {safety.Location}, with full"
                 + $" backup {id} at revision {safety.Revision}"
             : "";
 

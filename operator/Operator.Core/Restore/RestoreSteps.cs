@@ -1,4 +1,3 @@
-using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
 
@@ -112,11 +111,4 @@ public sealed record FinishRepair() : Step.Journal("rebuilding the cluster from 
             ),
         };
     }
-}
-
-/// <summary>Checks with a server-side dry run that Kubernetes would admit a PVC.</summary>
-public sealed record DryRunVolume(V1PersistentVolumeClaim Claim)
-    : Step($"checking whether Kubernetes would admit PVC {Claim.Metadata.Name}")
-{
-    public override string ToString() => $"DryRunVolume {Claim.Metadata.Name}";
 }

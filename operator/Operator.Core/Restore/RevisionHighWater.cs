@@ -29,11 +29,25 @@ static class RevisionHighWater
     }
 
     /// <summary>
+    /// Returns the highest revision among the voters' median, the backups and the high-water mark. The actual revision
+    /// may be higher, because some members lag and writes continue until the last member stops. Adding
+    /// <see cref="RestoreContainer.RevisionBump"/> allows for that difference.
+    /// </summary>
+    public static long Highest(ClusterView view) =>
+        new[]
+        {
+            Median.Of(view.Reports.Values.Where(report => !report.Learner).Select(report => report.Revision)),
+            view.Status.Backup?.RecoverableRevision ?? 0,
+            Recorded(view),
+        }.Max();
+
+    /// <summary>
     /// Returns the highest revision that the status, the PVCs or the previous restore have recorded.
     /// </summary>
-    public static long Recorded(ClusterView view) =>
+    static long Recorded(ClusterView view) =>
         view.Claims.Select(claim => VolumeIdentity.Of(claim)?.RevisionHighWater)
             .Append(view.Status.RevisionHighWater)
+            .Append(view.Status.RevisionFloor)
             .Append(view.Status.InPlaceRestore?.AboveRevision + RestoreContainer.RevisionBump)
             .Max()
         ?? 0;

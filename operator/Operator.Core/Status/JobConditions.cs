@@ -2,6 +2,7 @@ using k8s;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Restore;
 
 namespace Operator.Core.Status;
 
@@ -41,8 +42,9 @@ public static class JobConditions
             StoreRestoreStatus.Restoring
             or StoreRestoreStatus.Joining when stalled?.LastTransitionTime > status.StartedAt => (
                 Reasons.FromCondition(stalled),
-                stalled.Message
+                stalled.Message + CancelRun.Advice(cluster)
             ),
+            StoreRestoreStatus.Canceled => (RestoreReasons.Canceled, status.Message),
             _ => (TerminalReason(status.Phase) ?? Reason.Restoring, status.Message),
         };
         return status with
@@ -75,6 +77,7 @@ public static class JobConditions
         V1Condition[] conditions = reason switch
         {
             _ when reason == Reason.Succeeded => [Conditions.Set(before, Complete, value, generation, now)],
+            _ when reason == RestoreReasons.Canceled => [Conditions.Set(before, Failed, value, generation, now)],
             _ when reason == Reason.Failed =>
             [
                 Conditions.Set(before, Failed, value, generation, now),

@@ -27,9 +27,11 @@ static class RetainedVolumes
                 ClaimName = claim.Metadata.Name,
                 Uid = claim.Metadata.Uid,
                 ClusterId = VolumeIdentity.Of(claim)?.ClusterId,
-                Message = view.IsRetired(MemberName.FromClaimName(view.Name, claim.Metadata.Name))
-                    ? "contains data from before a StoreRestore, and is retained until you release it"
-                    : Reason(view, VolumeIdentity.Of(claim)),
+                Message = Reason(
+                    view,
+                    MemberName.FromClaimName(view.Name, claim.Metadata.Name),
+                    VolumeIdentity.Of(claim)
+                ),
             })
             .ToList();
         return retained.Count == 0 ? null : retained;
@@ -44,9 +46,14 @@ static class RetainedVolumes
             select new Step.DeleteClaim(member.Value, claim.Metadata.Name, claim.Metadata.Uid)
         );
 
-    static string Reason(ClusterView view, VolumeIdentity? mark) =>
+    static string Reason(ClusterView view, MemberName? member, VolumeIdentity? mark) =>
         mark switch
         {
+            _ when view.IsOfCanceledRestore(member) => view.Status.CanceledRestore!.MayHaveServed
+                ? "belongs to a canceled StoreRestore, and may contain writes that the cluster does not have"
+                : "belongs to a canceled StoreRestore, and never served clients",
+            _ when view.IsRetired(member) =>
+                "contains data from before a StoreRestore, and is retained until you release it",
             null => "left over from a previous StoreCluster with this name",
             { Removed: RetentionPolicySpec.Delete }
                 when mark.Token == view.Status.ClusterToken

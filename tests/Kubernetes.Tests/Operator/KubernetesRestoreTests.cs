@@ -36,7 +36,7 @@ public sealed class KubernetesRestoreTests(ITestOutputHelper output)
             var confirmed = await ConfirmAsync(time);
             await WaitForPhaseAsync("Restoring");
             await StoreClusterFixture.KillOperatorAsync();
-            Assert.Matches("previous data .*backups of cluster", await WaitForPhaseAsync("Succeeded"));
+            Assert.Matches("previous data .*in backup set", await WaitForPhaseAsync("Succeeded"));
             output.WriteLine(
                 $"three members were serving the state of {time:u} {confirmed.Elapsed.TotalSeconds:0.0} s after the"
                     + $" confirmation"

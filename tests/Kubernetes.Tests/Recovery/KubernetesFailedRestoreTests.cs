@@ -50,7 +50,7 @@ public sealed class KubernetesFailedRestoreTests
         });
         await cluster.UntilReasonAsync("Ready", "RestoreFailed");
 
-        await cluster.RunAsync("kubectl delete storecluster orders; kubectl apply -f orders.yaml");
+        await cluster.RunAsync("kubectl delete storerestore --all --wait=false");
         await cluster.UntilHealthyAsync();
         Assert.Equal("precious", await cluster.Tenant.GetAsync());
     }

@@ -6,7 +6,10 @@ sealed class Workstation : IDisposable
     /// <summary>The plugin prompts only on a terminal, so the shell confirms with a flag.</summary>
     const string Confirming = """
         kubectl() {
-          case $2 in restore-* | release-volumes | replace-member | resume-primary | suspend) set -- "$@" --yes ;; esac
+          case $2 in
+            restore-* | cancel-restore | release-volumes | replace-member | resume-primary | suspend)
+              set -- "$@" --yes ;;
+          esac
           command kubectl "$@"
         }
         """;

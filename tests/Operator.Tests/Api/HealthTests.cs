@@ -136,6 +136,8 @@ public sealed class HealthTests
     [InlineData(StoreRestoreStatus.Joining, null, "Progressing", "InProgress")]
     [InlineData(StoreRestoreStatus.Succeeded, null, "Healthy", "Current")]
     [InlineData(StoreRestoreStatus.Failed, null, "Degraded", "Failed")]
+    [InlineData(StoreRestoreStatus.Canceling, 1, "Progressing", "InProgress")]
+    [InlineData(StoreRestoreStatus.Canceled, null, "Healthy", "Current")]
     public void Each_StoreRestore_phase_maps_to_the_expected_health_after_the_grace_period(
         string phase,
         int? minutesUntilClusterStalled,

@@ -83,6 +83,30 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         Assert.Empty(await ListAsync("storeclusters"));
     }
 
+    [Fact]
+    public async Task Check_fails_for_a_LimitRange_that_rejects_the_pods_and_warns_about_a_small_quota()
+    {
+        await plane.Client.CoreV1.CreateNamespacedLimitRangeAsync(
+            KubernetesYaml.Deserialize<V1LimitRange>(
+                "{metadata: {name: strict}, spec: {limits: [{type: Container, max: {memory: 256Mi}}]}}"
+            ),
+            Namespace,
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+        await plane.Client.CoreV1.CreateNamespacedResourceQuotaAsync(
+            KubernetesYaml.Deserialize<V1ResourceQuota>(
+                "{metadata: {name: team}, spec: {hard: {persistentvolumeclaims: '4'}}}"
+            ),
+            Namespace,
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+        var manifest = $"{{apiVersion: {Group}/{Version}, kind: StoreCluster, metadata: {{name: orders}}, spec: {{}}}}";
+        var result = await plugin.RunAsync("check -f -", $"---\n{manifest}");
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains("orders: LimitRange strict rejects container store", result.Output, StringComparison.Ordinal);
+        Assert.Contains("warning: ResourceQuota team leaves 4 of", result.Output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("suspend orders --contxt staging", "unknown argument --contxt")]
     [InlineData("suspend orders payments", "unknown argument payments")]
@@ -332,6 +356,45 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         );
     }
 
+    [Theory]
+    [InlineData(false, false, "IfUnused")]
+    [InlineData(true, false, null)]
+    [InlineData(true, true, "DiscardWrites")]
+    public async Task Canceling_a_restore_discards_writes_only_after_a_confirmation(
+        bool serves,
+        bool yes,
+        string? expected
+    )
+    {
+        await CreateClusterAsync();
+        var restore = new StoreRestore
+        {
+            Metadata = new() { Name = "back" },
+            Spec = new() { ClusterRef = new() { Name = "orders" } },
+        };
+        await plane.Client.CustomObjects.CreateNamespacedCustomObjectAsync(
+            restore,
+            Group,
+            Version,
+            Namespace,
+            "storerestores",
+            cancellationToken: Cancellation
+        );
+        var uid = (string)Assert.Single(await ListAsync("storerestores"))!["metadata"]!["uid"]!;
+        await SetStatusAsync(
+            new StoreClusterStatus
+            {
+                BootstrappedAt = serves ? World.Now : null,
+                InPlaceRestore = new() { Name = "back", Uid = uid },
+            }
+        );
+
+        var result = await plugin.RunAsync($"cancel-restore orders --wait=false --yes={yes}");
+
+        Assert.Equal(expected is null ? 1 : 0, result.ExitCode);
+        Assert.Equal(expected, (string?)Assert.Single(await ListAsync("storerestores"))!["spec"]!["cancel"]);
+    }
+
     [Fact]
     public async Task A_tenant_is_restored_without_access_to_its_cluster()
     {
@@ -415,6 +478,24 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         Assert.Equal(new(7, $"/range {certificate}|input|lock @key -n -- true|root:hunter2|drwx------\n", ""), result);
         Assert.DoesNotContain("hunter2", plugin.Calls, StringComparison.Ordinal);
         Assert.Empty(Directory.GetDirectories(plugin.At("tmp")));
+    }
+
+    [Fact]
+    public async Task The_plugin_sends_the_intermediate_CA_of_its_certificate()
+    {
+        await using var member = await ServeAsync("https", ca);
+        var intermediate = ca.Intermediate();
+        var (pem, key) = intermediate.Sign([], DateTime.UtcNow.AddHours(-1), DateTime.UtcNow.AddDays(1));
+        var secret = ExternalCA.Secret("orders-client-tls", pem + intermediate.Pem, key, ca.Pem);
+        await plane.Client.CoreV1.ReplaceNamespacedSecretAsync(
+            secret,
+            secret.Name(),
+            Namespace,
+            cancellationToken: Cancellation
+        );
+        var result = await plugin.RunAsync("etcdctl orders -- get key");
+        Assert.StartsWith("/range CN=corporate", result.Output, StringComparison.Ordinal);
+        Assert.Contains("CN=intermediate", member.Intermediates);
     }
 
     [Fact]

@@ -81,17 +81,6 @@ public sealed class InPlaceRestoreTests
         );
     }
 
-    /// <summary>Otherwise, slow reconciles would repeat the dry run indefinitely.</summary>
-    [Theory]
-    [InlineData(60, true)]
-    [InlineData(180, false)]
-    public void A_successful_PVC_dry_run_remains_valid_after_a_slow_reconcile(int secondsAgo, bool begins)
-    {
-        var view = new World().Bootstrapped(3).ApprovedRestore(Approved()).View();
-        view = view.With(view.Restore with { VolumeAcceptedAt = World.Now.AddSeconds(-secondsAgo) });
-        Assert.Equal(begins, Planner.Decide(Planner.Diagnose(view)).Step is BeginInPlaceRestore);
-    }
-
     /// <summary>
     /// Kubernetes removes a terminating PVC as soon as its pod stops or is force-deleted from a lost node. The data
     /// would then be lost if the backup turned out to be corrupt.

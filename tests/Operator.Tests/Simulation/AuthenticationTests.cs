@@ -43,6 +43,30 @@ public sealed class AuthenticationTests
         Assert.Contains(SystemUser.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);
     }
 
+    [Fact]
+    public void A_clone_is_not_ready_until_it_has_its_own_root_password()
+    {
+        using var simulation = new Simulation();
+        simulation.Secret("root", "first");
+        simulation.ApplyBackedUp("source", Scenario.WithAuth(Scenario.Spec(1)));
+        var auth = new Api.AuthSpec { RootSecret = new() { Name = "late" } };
+        simulation.Apply(Cluster, Scenario.Restored(Scenario.Spec(1), "backups") with { Auth = auth });
+        simulation.RunUntil(() => simulation.Store.Groups.Count == 2, TimeSpan.FromMinutes(1), () => "no clone runs");
+        // A backup contains the users of its cluster.
+        var (source, clone) = (simulation.Store.Groups[0].Users, simulation.Store.Groups[1].Users);
+        foreach (var (name, user) in source.Users)
+            clone.Users[name] = user;
+        Assert.Null(clone.Enable());
+
+        simulation.Run(TimeSpan.FromMinutes(1));
+        Assert.True(simulation.HasCondition(Cluster, ConditionTypes.AuthReady, "False"), simulation.Describe(Cluster));
+        Assert.True(simulation.HasCondition(Cluster, ConditionTypes.Ready, "False"), simulation.Describe(Cluster));
+
+        simulation.Secret("late", "second");
+        simulation.RunUntilSettled(Cluster);
+        Assert.Equal("second", clone.Users["root"].Password);
+    }
+
     /// <summary>This is also the state after a restore of data whose passwords are unknown.</summary>
     [Fact]
     public void The_operator_resets_both_passwords_if_the_store_has_others()

@@ -25,9 +25,6 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
     /// <summary>Records that something other than the operator has just disrupted a member.</summary>
     public void RecordDisruption() => lastDisruption = time.GetUtcNow();
 
-    /// <summary>Whether the certificate Secret that members mount is currently invalid.</summary>
-    public bool IsSecretInvalid { get; set; }
-
     /// <summary>
     /// Records that the StoreCluster was deleted, so the safety rules no longer protect its remaining members.
     /// </summary>
@@ -48,8 +45,6 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
     {
         if (write.StartsWith("DELETE persistentvolumeclaims/", StringComparison.Ordinal))
             CheckClaimDeletion(write);
-        if (write.StartsWith("DELETE pods/", StringComparison.Ordinal) && IsSecretInvalid)
-            CheckRestart(write["DELETE pods/".Length..]);
         var before = ActiveGroups.ToDictionary(
             group => group,
             group => (Serving: Serving(group), Voters: group.Voters.Count())
@@ -80,6 +75,7 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
         CheckSafetyBackup();
         if (simulation.Store.Groups.Count < 2)
             return;
+        CheckRevisionAfterCancel();
         var running = simulation
             .Store.Groups.Where(group => !group.IsDeleted)
             .Select(group => group.Members.Where(IsRunning).Select(member => member.Name).ToList())
@@ -132,6 +128,20 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
             Violations.Add($"revision {replaced.Revision} was acknowledged after safety backup {backup["id"]}");
     }
 
+    /// <summary>Checks that a cluster that has returned to its previous volumes is above the restored one.</summary>
+    void CheckRevisionAfterCancel()
+    {
+        var journal = simulation.Table.Get("storeclusters", Simulation.Key(Scenario.Cluster))?["status"]?["journal"];
+        var groups = simulation.Store.Groups;
+        if (
+            groups.FirstOrDefault(group => group.Token == (string?)journal?["canceledRestore"]?["uid"]) is { } canceled
+            && groups.FirstOrDefault(group => group.Token == (string?)journal!["clusterToken"])
+                is { Leader: not null } own
+            && own.Revision <= canceled.Revision
+        )
+            Violations.Add($"revision {own.Revision} is served after revision {canceled.Revision}");
+    }
+
     static bool IsRestored(JsonObject cluster) => cluster["status"]?["journal"]?["inPlaceRestore"] is not null;
 
     /// <summary>
@@ -152,19 +162,6 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
 
     static bool IsRunning(GroupMember member) =>
         member.Process is not null && member.Name.StartsWith($"{Scenario.Cluster}-", StringComparison.Ordinal);
-
-    /// <summary>Reports a violation if a running member is restarted while its certificate Secret is invalid.</summary>
-    void CheckRestart(string pod)
-    {
-        if (
-            ActiveGroups.Any(group =>
-                group.Members.Any(member =>
-                    $"{member.Name}-0" == pod && member.Process?.Certificates?.Mounts(ExternalCertificates.Name) == true
-                )
-            )
-        )
-            Violations.Add($"{pod} was restarted while its certificate Secret was invalid");
-    }
 
     /// <summary>Checks that a PVC is deleted only after its member has been removed and its pod is gone.</summary>
     void CheckClaimDeletion(string write)
@@ -208,8 +205,9 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
 
     bool IsReplaced(StoreGroup group) =>
         simulation.Table.Get("storeclusters", Simulation.Key(Scenario.Cluster)) is { } cluster
-        && cluster["status"]?["journal"]?["inPlaceRestore"] is not null
-        && (string?)cluster["status"]!["journal"]!["clusterToken"] != group.Token;
+        && cluster["status"]?["journal"] is { } journal
+        && (journal["inPlaceRestore"] ?? journal["canceledRestore"]) is not null
+        && (string?)journal["clusterToken"] != group.Token;
 
     /// <summary>Returns the number of running voters whose pods are not about to terminate.</summary>
     int Serving(StoreGroup group) =>

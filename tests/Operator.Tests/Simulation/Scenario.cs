@@ -17,6 +17,13 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
 {
     public const string Cluster = "orders";
 
+    /// <summary>A confirmed restore of the latest state of a cluster that has never been restored.</summary>
+    public static readonly StoreRestoreSpec FirstRestore = new()
+    {
+        ClusterRef = new() { Name = Cluster },
+        Confirm = "orders@incarnation=1",
+    };
+
     public static IEnumerable<string> Names => All.Select(scenario => scenario.Name);
 
     public static readonly IReadOnlyList<Scenario> All =
@@ -375,7 +382,7 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
                 simulation.Apply(Cluster, Managed(1, "store.example"));
                 simulation.RunUntilSettled(Cluster);
                 simulation.RunUntil(
-                    () => simulation.Table.List("secrets").Count == 4,
+                    () => simulation.Table.List("secrets").Count == 8,
                     TimeSpan.FromMinutes(1),
                     () => simulation.Describe(Cluster)
                 );
@@ -470,6 +477,27 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
             simulation.Run(TimeSpan.FromSeconds(30));
             Assert.Equal(["data-orders-4-0", "data-orders-5-0", "data-orders-6-0"], simulation.ClaimNames);
         }),
+        new("restore canceled while a quota rejects its volume", simulation =>
+        {
+            simulation.ApplyBackedUp(Cluster, Spec(3));
+            simulation.Restore("back", FirstRestore with { SafetyBackup = StoreRestoreSpec.None });
+            simulation.RunUntilStuckOnQuota("back");
+            simulation.Cancel("back", StoreRestoreSpec.IfUnused);
+            simulation.RunUntilRestore("back", StoreRestoreStatus.Canceled);
+            simulation.RunUntilBackedUp(Cluster);
+            Assert.Single(simulation.Store.Groups);
+        }),
+        new("restore canceled after it has served", simulation =>
+        {
+            simulation.ApplyBackedUp(Cluster, Spec(1));
+            simulation.Restore("back", FirstRestore with { SafetyBackup = StoreRestoreSpec.None });
+            simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
+            simulation.RunUntilBackedUp(Cluster);
+            simulation.Cancel("back", StoreRestoreSpec.DiscardWrites);
+            simulation.RunUntilRestore("back", StoreRestoreStatus.Canceled);
+            simulation.RunUntilBackedUp(Cluster);
+            Assert.Same(simulation.Store.Groups[0], Assert.Single(simulation.Safety.ActiveGroups));
+        }),
         new("restore deleted while the members are quiesced", simulation =>
         {
             simulation.ApplyBackedUp(Cluster, Spec(3));
@@ -519,17 +547,9 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
                 TimeSpan.FromMinutes(3),
                 () => $"{simulation.Restore("from-first").Status}"
             );
-            CreateRestore("from-second", "second", incarnation: 2);
-            simulation.RunUntil(
-                () =>
-                    simulation
-                        .Restore("from-second")
-                        .Status?.Message?.Contains("waiting for StoreRestore from-first", StringComparison.Ordinal)
-                    == true,
-                TimeSpan.FromMinutes(1),
-                () => $"{simulation.Restore("from-second").Status}"
-            );
             simulation.Delete("storerestores", "from-first");
+            simulation.RunUntilBackedUp(Cluster, minutes: 10);
+            CreateRestore("from-second", "second", incarnation: 2);
             simulation.RunUntilRestore("from-second", StoreRestoreStatus.Succeeded);
             simulation.RunUntilBackedUp(Cluster, minutes: 10);
             CreateRestore("again", "second", incarnation: 3);
@@ -588,6 +608,30 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
             simulation.Delete("storeclusters", Cluster);
             simulation.Run(TimeSpan.FromSeconds(30));
         }),
+        new(
+            "the CA of cert-manager gets a new key",
+            simulation =>
+            {
+                simulation.InstallCertManager();
+                var issuer = new IssuerSpec { CertManager = new() { IssuerRef = new() { Name = "corporate" } } };
+                var spec = SignedBy(Spec(3), issuer);
+                simulation.Apply(Cluster, spec with { Tls = spec.Tls with { CAOverlapSeconds = 20 } });
+                simulation.RunUntilSettled(Cluster);
+                var old = simulation.Cluster(Cluster).Status!.Tls!.TrustedCAs![0].KeyId;
+                simulation.CertManager!.CA = ExternalCA.Root(simulation.Now.UtcDateTime);
+                simulation.CertManager.Renew("orders-2-server-tls");
+                simulation.CertManager.Renew("orders-3-peer-tls");
+                simulation.RunUntil(
+                    () =>
+                        simulation.Cluster(Cluster).Status!.Tls is { ClientRotation: null, PeerRotation: null } tls
+                        && tls.TrustedCAs!.All(ca => ca.KeyId != old),
+                    TimeSpan.FromMinutes(20),
+                    () => simulation.Describe(Cluster)
+                );
+                RunUntilLoaded(simulation);
+            },
+            CrashStrideFactor: 6
+        ),
     ];
 
     public static Scenario Of(string name) => All.Single(scenario => scenario.Name == name);

@@ -47,6 +47,15 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     /// <summary>Whether all backup agents keep crashing.</summary>
     public bool AgentsCrash { get; set; }
 
+    /// <summary>The PVCs that cannot be mounted. A pod that has one of them does not start.</summary>
+    public HashSet<string> UnavailableClaims { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The number of pods that a ResourceQuota allows.</summary>
+    public int MaxPods { get; set; } = int.MaxValue;
+
+    /// <summary>Changes the spec of each new pod, as a LimitRange or a webhook does.</summary>
+    public Action<JsonObject>? Admission { get; set; }
+
     readonly LocalVolumes volumes = new(table);
 
     public VolumeExpansion Expansion { get; } = new(table, time);
@@ -88,6 +97,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     {
         if (sandboxes.Remove((string)item["metadata"]!["uid"]!, out var sandbox) && sandbox.Process is { } process)
             store.Stop(process);
+        store.Backups.StopPod(item);
         table.Remove(plural, ObjectTable.KeyOf(item));
     }
 
@@ -185,6 +195,11 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             if (existing["metadata"]!["deletionTimestamp"] is not null)
                 return;
         }
+        else if (set["spec"]!["volumeClaimTemplates"] is null)
+        {
+            CreatePod(set, pod);
+            return;
+        }
         else if (table.OverQuota(claim.Name) is { } quotaError)
         {
             RecordWarning(
@@ -213,7 +228,13 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             }
         }
 
-        if (PodRejection is { } rejection)
+        CreatePod(set, pod);
+    }
+
+    void CreatePod(JsonObject set, ObjectKey pod)
+    {
+        var key = ObjectTable.KeyOf(set);
+        if ((PodRejection ?? (table.List(Pods).Count < MaxPods ? null : "exceeded quota")) is { } rejection)
         {
             RecordWarning(
                 "StatefulSet",
@@ -237,6 +258,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             return;
         }
 
+        Admission?.Invoke(newPod["spec"]!.AsObject());
         newPod["metadata"]!["labels"]![PodRevision.Label] = set["status"]!["updateRevision"]!.DeepClone();
         newPod["metadata"]!["ownerReferences"] = new JsonArray(
             new JsonObject
@@ -326,6 +348,12 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             return;
         }
 
+        if (AgentOf(pod) is { } agent && agent == pod["spec"]!["containers"]![0])
+        {
+            RunSeparateAgent(pod, agent, sandbox);
+            return;
+        }
+
         if (sandbox.Process is { } process && process.Group.Find(process.MemberId) is null)
         {
             store.Stop(process);
@@ -352,6 +380,36 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
 
         Report(pod, sandbox, image);
     }
+
+    void RunSeparateAgent(JsonObject pod, JsonNode agent, Sandbox sandbox)
+    {
+        if (store.Backups.RunsPod(pod))
+            return;
+        var next = (JsonObject)pod.DeepClone();
+        next["spec"]!["nodeName"] ??= Schedule(pod);
+        next["status"] = new JsonObject { ["phase"] = "Pending" };
+        if (time.GetUtcNow() >= sandbox.StartAt && MountVolumes(pod))
+        {
+            var ip = AddressOf(++addresses);
+            next["status"] = new JsonObject { ["phase"] = "Running", ["podIP"] = ip };
+            store.Backups.StartPod(pod, ip, FlagsOf(pod, agent));
+        }
+
+        if (!JsonNode.DeepEquals(next, pod))
+            table.Put(Pods, next);
+    }
+
+    /// <summary>Returns whether all PVCs of a pod can be mounted, and records a warning otherwise.</summary>
+    bool MountVolumes(JsonObject pod)
+    {
+        var claims = pod["spec"]!["volumes"]!.AsArray().Select(ClaimOf).OfType<string>();
+        if (claims.FirstOrDefault(UnavailableClaims.Contains) is not { } claim)
+            return true;
+        RecordWarning("Pod", pod, "FailedMount", $"the server of volume {claim} does not respond");
+        return false;
+    }
+
+    static string? ClaimOf(JsonNode? volume) => (string?)volume!["persistentVolumeClaim"]?["claimName"];
 
     /// <summary>
     /// Simulates a crash loop: the store runs for a few seconds, exits, and is restarted with exponential backoff.
@@ -381,7 +439,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             Claims,
             new ObjectKey(ObjectTable.KeyOf(pod).Namespace, $"data-{ObjectTable.KeyOf(pod).Name}")
         );
-        if (claim is null)
+        if (claim is null || !MountVolumes(pod))
             return;
         sandbox.Certificates ??= MountedSecrets.Of(pod);
         sandbox.Annotations = AnnotationsOf(pod)?.DeepClone();
@@ -395,6 +453,9 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         var parsedFlags = FlagsOf(containers[0]!);
         if ((containers[0]!["env"] as JsonArray)?.Any(one => (string?)one!["name"] == "STORE_PEER_NAMESPACE") == true)
             parsedFlags["peer-namespace"] = ObjectTable.KeyOf(pod).Namespace;
+        var variables = containers[0]!["env"]?.AsArray() ?? [];
+        if (variables.FirstOrDefault(one => (string?)one!["name"] == "STORE_REVISION_FLOOR") is { } floor)
+            parsedFlags["revision-floor"] = (string)floor["value"]!;
         if (parsedFlags.ContainsKey("require-auth"))
         {
             if (SecretVariable(pod, "STORE_AUTH_SETUP_PASSWORD") is not { } password)
@@ -408,7 +469,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             (string)containers[0]!["image"]!,
             parsedFlags,
             sandbox.Certificates,
-            agent is null ? null : FlagsOf(agent),
+            agent is null ? null : FlagsOf(pod, agent),
             restored
         );
         if (sandbox.Process is not null)
@@ -443,7 +504,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             is not { } restore
         )
             return true;
-        var parsedFlags = FlagsOf(restore);
+        var parsedFlags = FlagsOf(pod, restore);
         // A snapshot is passed as the first positional argument.
         parsedFlags.TryAdd("location", (string)restore["args"]![0]!);
         var location = parsedFlags["location"];
@@ -464,6 +525,23 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     static Dictionary<string, string> FlagsOf(JsonNode container) =>
         SimulatedStore.Flags(container["args"]!.AsArray().Select(argument => (string)argument!));
 
+    /// <summary>Parses the flags of a container that uses backups. A PVC acts as the bucket with its name.</summary>
+    internal static Dictionary<string, string> FlagsOf(JsonObject pod, JsonNode container)
+    {
+        var buckets = (
+            from mount in container["volumeMounts"] as JsonArray ?? []
+            from volume in pod["spec"]!["volumes"] as JsonArray ?? []
+            where (string?)volume!["name"] == (string?)mount!["name"] && ClaimOf(volume) is not null
+            select ((string)mount!["mountPath"]!, $"s3://{ClaimOf(volume)}")
+        ).ToDictionary(StringComparer.Ordinal);
+        return FlagsOf(container)
+            .ToDictionary(
+                flag => flag.Key,
+                flag => buckets.GetValueOrDefault(flag.Value, flag.Value),
+                StringComparer.Ordinal
+            );
+    }
+
     static JsonNode? AgentOf(JsonObject pod) =>
         pod["spec"]!["containers"]!
             .AsArray()
@@ -476,6 +554,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             return;
         if (sandbox.Process is not null)
             store.Stop(sandbox.Process);
+        store.Backups.StopPod(pod);
         sandboxes.Remove((string)pod["metadata"]!["uid"]!);
         table.Remove(Pods, ObjectTable.KeyOf(pod));
     }
@@ -566,6 +645,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     {
         if (sandboxes.Remove((string)pod["metadata"]!["uid"]!, out var sandbox) && sandbox.Process is { } process)
             store.Stop(process);
+        store.Backups.StopPod(pod);
         if (pod["status"]?["conditions"] is null || PodState.HasCondition(pod, "Ready", false))
             return;
         var next = (JsonObject)pod.DeepClone();

@@ -137,6 +137,7 @@ sealed class SimulatedOperator : IDisposable
             log
         );
         restores = new StoreRestoreController(
+            api,
             statuses,
             caches,
             agents,

@@ -86,8 +86,8 @@ sealed class StoreGroup(string token, ulong id, TimeProvider time)
     /// <summary>The feature level, or 0 until the first member has started.</summary>
     public uint FeatureLevel { get; set; }
 
-    /// <summary>The revision bump that was applied when the cluster was restored from a backup.</summary>
-    public ulong RevisionBump { get; init; }
+    /// <summary>The revision bump that was applied when the cluster was restored, or rose above a floor.</summary>
+    public ulong RevisionBump { get; set; }
 
     public long Revision => (long)(RevisionBump + Committed);
 
@@ -382,6 +382,9 @@ sealed class SimulatedStore(TimeProvider time, Random? random)
         group.Leader = candidates[random?.Next(candidates.Count) ?? 0];
         group.Term++;
         group.ElectionAt = null;
+        var floor = group.Leader.Process!.Flags.GetValueOrDefault("revision-floor", "0");
+        if (ulong.Parse(floor, CultureInfo.InvariantCulture) is var lowest && (ulong)group.Revision <= lowest)
+            group.RevisionBump = lowest;
     }
 
     static ulong Hash(string text)

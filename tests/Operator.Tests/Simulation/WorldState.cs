@@ -39,6 +39,7 @@ static class WorldState
         "term",
         "loaded",
         "nextRenewal",
+        "trustedCAs",
         "overlapEndTime",
         "rootSecretVersion",
         "agentLogin",
@@ -103,7 +104,11 @@ static class WorldState
     /// </summary>
     public static string WithoutHistory(Simulation simulation)
     {
-        var sets = simulation.Table.List("statefulsets").Select(set => ObjectTable.KeyOf(set).Name).ToList();
+        var sets = simulation
+            .Table.List("statefulsets")
+            .Select(set => ObjectTable.KeyOf(set).Name)
+            .Where(name => MemberName.FromAgentName(Scenario.Cluster, name) is null)
+            .ToList();
         var lines = new SortedDictionary<string, JsonNode?>(StringComparer.Ordinal);
         foreach (var (name, item) in Objects(simulation, [.. Volatile, .. History]))
         {
@@ -128,7 +133,7 @@ static class WorldState
                 Strip(item, ["volumeAttributesClassName"]);
             // The immutable PVC template keeps the owner of an earlier retention policy. The PVCs are still compared.
             if (name.StartsWith("statefulsets/", StringComparison.Ordinal))
-                item["spec"]!["volumeClaimTemplates"]![0]!["metadata"]!.AsObject().Remove("ownerReferences");
+                item["spec"]!["volumeClaimTemplates"]?[0]!["metadata"]!.AsObject().Remove("ownerReferences");
             lines[name] = Sorted(item);
         }
 
@@ -231,8 +236,8 @@ static class WorldState
             );
             text = Regex.Replace(
                 text,
-                "--above-revision=[0-9]+",
-                "--above-revision=N",
+                """(?<=--above-revision=|STORE_REVISION_FLOOR","value":")[0-9]+""",
+                "N",
                 RegexOptions.None,
                 TimeSpan.FromSeconds(5)
             );

@@ -10,7 +10,7 @@ namespace Operator.Tests;
 
 /// <summary>
 /// Creates random StoreRestores while operators crash at random writes. A restore may receive a correct confirmation,
-/// an incorrect one, or none. It may also be modified or deleted while it runs, overlap with another restore, or refer
+/// an incorrect one, or none. It may also be modified, canceled or deleted, overlap with another restore, or refer
 /// to missing backups. Meanwhile, the cluster is scaled, paused, misconfigured, deleted and recreated.
 /// <see cref="SafetyChecker"/> verifies that members from before and after a restore never serve at the same time. It
 /// also verifies that the old volumes are kept until the restored cluster is bootstrapped. An idle operator must not
@@ -109,7 +109,7 @@ sealed class RestoreWalk : IWalk
 
     void Act()
     {
-        switch (random.Next(16))
+        switch (random.Next(18))
         {
             case 0 or 1 or 2 or 3:
                 CreateRestore();
@@ -154,6 +154,12 @@ sealed class RestoreWalk : IWalk
                 break;
             case 15:
                 KillPod();
+                break;
+            case 16 or 17:
+                var request = random.Next(3) == 0 ? StoreRestoreSpec.IfUnused : StoreRestoreSpec.DiscardWrites;
+                ActOnRandomRestore($"is canceled: {request}", restore =>
+                    simulation.Cancel(restore.Metadata.Name, request)
+                );
                 break;
         }
     }
@@ -394,8 +400,7 @@ sealed class RestoreWalk : IWalk
             simulation.Delete("storerestores", restore.Metadata.Name);
         }
 
-        // If a StoreRestore was deleted before it finished, the cluster is not bootstrapped until another restore is
-        // confirmed.
+        // A deleted StoreRestore is replaced at once, so that the new one races with the return to the old volumes.
         var waiting =
             failing.Count > 0
             || (
@@ -443,7 +448,8 @@ sealed class RestoreWalk : IWalk
             );
         var wanted = Cluster.Status!.Members!.Select(member => $"data-{member.Name}-0").ToList();
         bool IsRetired(string claim) =>
-            MemberName.FromClaimName(Scenario.Cluster, claim)?.Number <= Cluster.Status.InPlaceRestore?.RetiredThrough;
+            MemberName.FromClaimName(Scenario.Cluster, claim)?.Number <= Cluster.Status.InPlaceRestore?.RetiredThrough
+            || (Cluster.Status.CanceledRestore is not null && TokenOf(claim) != Cluster.Status.ClusterToken);
         var volumes = simulation
             .Table.List("persistentvolumeclaims")
             .Select(claim => ObjectTable.KeyOf(claim).Name)
@@ -457,6 +463,12 @@ sealed class RestoreWalk : IWalk
         if (Cluster.Status.InPlaceRestore is { } done)
             Assert.Equal((done.Uid, true), (used.Token, used.RestoredFrom is not null));
     }
+
+    string? TokenOf(string claim) =>
+        (string?)
+            simulation.Table.Get("persistentvolumeclaims", Simulation.Key(claim))!["metadata"]!["annotations"]?[
+                Annotations.ClusterToken
+            ];
 
     string Describe()
     {

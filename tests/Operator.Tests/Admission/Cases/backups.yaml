@@ -152,30 +152,30 @@
 - kind: StoreRestore
   old: {tenantRef: {name: shop}, revision: 9}
   spec: {tenantRef: {name: blog}, revision: 9}
-  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
+  rejected: "except 'cancel', 'confirm' and 'keepSafetyBackup' are immutable"
 - kind: StoreRestore
   old: {tenantRef: {name: shop}, revision: 9}
   spec: {clusterRef: {name: shop}, revision: 9}
-  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
+  rejected: "except 'cancel', 'confirm' and 'keepSafetyBackup' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, confirm: orders@incarnation=1}
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, time: '2026-11-27T20:34:00Z'}
-  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
+  rejected: "except 'cancel', 'confirm' and 'keepSafetyBackup' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, safetyBackup: None}
-  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
+  rejected: "except 'cancel', 'confirm' and 'keepSafetyBackup' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, backupRef: {name: monday}}
-  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
+  rejected: "except 'cancel', 'confirm' and 'keepSafetyBackup' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, from: {volume: {claimName: backups}}}
-  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
+  rejected: "except 'cancel', 'confirm' and 'keepSafetyBackup' are immutable"
 
 # Workload identity. Its token must not be sent to an arbitrary server.
 - spec: {backup: {target: {gcs: {bucket: backups}}, second: {azure: {container: backups, account: shop}}, unencrypted: true}}
@@ -213,6 +213,15 @@
   old: {clusterRef: {name: orders}, keep: false}
   spec: {clusterRef: {name: orders}}
   rejected: 'cannot be kept again'
+- kind: StoreRestore
+  old: {clusterRef: {name: orders}, cancel: IfUnused}
+  spec: {clusterRef: {name: orders}, cancel: DiscardWrites}
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, member: Best, cancel: IfUnused}
+  rejected: 'can be canceled'
+- kind: StoreRestore
+  spec: {tenantRef: {name: shop}, revision: 9, cancel: IfUnused}
+  rejected: 'can be canceled'
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, keepSafetyBackup: false}

@@ -1,0 +1,65 @@
+using k8s.Models;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
+using Operator.Core.Restore;
+
+namespace Operator.Controller.Observers;
+
+/// <summary>Observes the StoreRestores of a cluster, and whether Kubernetes would admit the volume of a seed.</summary>
+sealed class RestoreObserver(KubeApi api, Caches caches)
+{
+    public RestoreObservation ReadCaches(StoreCluster cluster)
+    {
+        var key = ObjectKey.Of(cluster);
+        var started = cluster.Status?.InPlaceRestore?.Uid;
+        var approved = caches
+            .RestoresOf(key)
+            .Where(restore => restore.Status is { Phase: StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining })
+            .OrderByDescending(restore => restore.Status!.IncarnationAfter)
+            .ThenBy(restore => restore.Metadata.Name, StringComparer.Ordinal)
+            .FirstOrDefault();
+        return new RestoreObservation
+        {
+            Approved = approved,
+            Started = caches.RestoresOf(key).FirstOrDefault(restore => restore.Uid() == started),
+            SourceCheck = caches.SourceCheckOf(key, approved?.Uid()),
+            FinishedCheck = caches.SourceCheckOf(key, started),
+        };
+    }
+
+    /// <summary>Adds what must not come from a cache, because members stop as a result.</summary>
+    public async Task<ClusterView> AddLiveStateAsync(ClusterView view, CancellationToken cancellation) =>
+        view.With(
+            view.Restore with
+            {
+                IsStartedDeleted = await IsStartedDeletedAsync(view, cancellation),
+                VolumeRejection = await CheckVolumeAsync(view, cancellation),
+            }
+        );
+
+    /// <summary>A StoreRestore is also missing from the cache if it is unreadable, or if the watch lags.</summary>
+    async Task<bool> IsStartedDeletedAsync(ClusterView view, CancellationToken cancellation)
+    {
+        if (view is not { IsBootstrapped: false, Restore.Started: null, Status.InPlaceRestore: { } started })
+            return false;
+        var (live, error) = await api.GetAsync<StoreRestore>(new(view.Namespace, started.Name), cancellation);
+        return live is null
+            ? error is { NotFound: true }
+            : live.Uid() != started.Uid || live.Metadata.DeletionTimestamp is not null;
+    }
+
+    async Task<Decision.Decline?> CheckVolumeAsync(ClusterView view, CancellationToken cancellation)
+    {
+        if (
+            RestoreRules.VolumeToCheck(view) is not { } claim
+            || await api.DryRunAsync(claim, cancellation) is not { } error
+        )
+            return null;
+        var message = $"no member is stopped, because Kubernetes rejects PVC {claim.Name()}: {error.Detail}";
+        return error.ExceedsQuota
+            ? new(Reason.QuotaExceeded, $"{message}. Raise that quota, and the restore continues")
+            : new(Reason.ObjectRejected, message);
+    }
+}
