@@ -5,7 +5,7 @@ metadata:
   name: storebackups.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "844f977782452733"
+    storecluster.io/schema-hash: b382e128741b76e3
 spec:
   group: storecluster.io
   names:
@@ -281,7 +281,7 @@ spec:
                               maxLength: 253
                           required:
                             - claimName
-                          description: A volume that every member mounts.
+                          description: A volume, such as NFS. The backup agents then run in their own pods.
                       description: The location where the backups are stored.
                     second:
                       type: object
@@ -438,7 +438,7 @@ spec:
                               maxLength: 253
                           required:
                             - claimName
-                          description: A volume that every member mounts.
+                          description: A volume, such as NFS. The backup agents then run in their own pods.
                       description: The second location, if the cluster has one.
                     encryptionKeySecretRef:
                       type: object

@@ -90,11 +90,12 @@ public sealed record BackupSpec
     public BackupVerificationSpec? Verification { get; init; }
 
     [Doc(
-        "CPU and memory of the backup agent in each member's pod. Defaults apply to CPU or memory only if neither its"
+        "Resources of each member's backup agent. Defaults apply to CPU or memory only if neither its"
             + " request nor its limit is set. By default, the agent gets a tenth of the store container's CPU request"
             + " and a quarter of its CPU limit. The agent requests 64Mi of memory and has the same memory limit as the"
             + " store container. If the store container has no memory limit, the agent is limited to the store"
-            + " container's memory request or 512Mi, whichever is greater."
+            + " container's memory request or 512Mi, whichever is greater. With an ephemeral-storage limit, the agent"
+            + " runs in its own pod."
     )]
     [MemberMemory]
     public ResourcesSpec? Resources { get; init; }
@@ -102,7 +103,8 @@ public sealed record BackupSpec
     [Doc(
         "Maximum disk space on the node that the agent uses, such as 20Gi. A restore verification needs up to three"
             + " times the size of the store for each location. Backups need none, except with images of version 0.1.0."
-            + " An operation that needs more space fails with an error. Default: eight times server.quota."
+            + " An operation fails with an error if it needs more, or more than half of the agent's ephemeral-storage"
+            + " limit. Default: eight times server.quota."
     )]
     [Size("1Mi", "20Gi")]
     public Quantity? ScratchSize { get; init; }

@@ -19,7 +19,7 @@ public sealed record BackupTargetSpec
     [Doc("A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.")]
     public GcsTargetSpec? Gcs { get; init; }
 
-    [Doc("A volume that every member mounts.")]
+    [Doc("A volume, such as NFS. The backup agents then run in their own pods.")]
     public VolumeTargetSpec? Volume { get; init; }
 
     /// <summary>The location in an object store, such as s3://bucket/prefix, or <c>null</c> for a volume.</summary>

@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "1c621761bad90dfb"
+    storecluster.io/schema-hash: cc8e7b5977f3e75c
 spec:
   group: storecluster.io
   names:
@@ -367,7 +367,7 @@ spec:
                                   maxLength: 253
                               required:
                                 - claimName
-                              description: A volume that every member mounts.
+                              description: A volume, such as NFS. The backup agents then run in their own pods.
                           x-kubernetes-validations:
                             - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
                               message: a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'
@@ -653,7 +653,7 @@ spec:
                                       maxLength: 253
                                   required:
                                     - claimName
-                                  description: A volume that every member mounts.
+                                  description: A volume, such as NFS. The backup agents then run in their own pods.
                               x-kubernetes-validations:
                                 - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
                                   message: a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'
@@ -1385,7 +1385,7 @@ spec:
                                   description: The Secret with tls.crt, tls.key and ca.crt that the operator presents to members on the client port. If omitted, the members' Secret is used.
                               required:
                                 - memberSecretRef
-                              description: Uses certificates from externally managed Secrets in the same namespace. The operator only reads these Secrets, and members load updated certificates without a restart.
+                              description: Uses certificates from externally managed Secrets in the same namespace. The operator validates these Secrets and copies them for the members, which load updated certificates without a restart.
                             certManager:
                               type: object
                               properties:
@@ -1427,12 +1427,65 @@ spec:
                                   maximum: 876000
                               required:
                                 - issuerRef
-                              description: Uses cert-manager to issue certificates. The operator creates a Certificate for each member, for itself and for applications, and cert-manager maintains their Secrets. The issuer is responsible for rotating its CA.
+                              description: Uses cert-manager to issue certificates. The operator creates a Certificate for each member, for itself and for applications, and copies the issued certificates to their Secrets. If the issuer's CA changes, the old and the new CA overlap.
                           x-kubernetes-map-type: atomic
                           x-kubernetes-validations:
                             - rule: "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1"
                               message: an issuer must set exactly one of 'selfSigned', 'provided' and 'certManager'
                           description: "The issuer of the client-facing certificates. Its kind can be changed only if it is currently selfSigned and the mode is Plaintext. Default: {\"selfSigned\":{}}."
+                          nullable: true
+                        trustBundle:
+                          type: object
+                          properties:
+                            configMapRef:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  description: "Name of the object in the same namespace. Example: company-cas."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                      message: must have a valid format, such as company-cas
+                                  maxLength: 253
+                                key:
+                                  type: string
+                                  description: "Key that contains the PEM-encoded CA certificates. Default: ca.crt."
+                                  pattern: "^[-._a-zA-Z0-9]+$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
+                                      message: must have a valid format, such as ca.crt
+                                  maxLength: 253
+                              required:
+                                - name
+                              description: The ConfigMap that contains the CAs, such as the target of a trust-manager Bundle.
+                            secretRef:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  description: "Name of the object in the same namespace. Example: company-cas."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                      message: must have a valid format, such as company-cas
+                                  maxLength: 253
+                                key:
+                                  type: string
+                                  description: "Key that contains the PEM-encoded CA certificates. Default: ca.crt."
+                                  pattern: "^[-._a-zA-Z0-9]+$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
+                                      message: must have a valid format, such as ca.crt
+                                  maxLength: 253
+                              required:
+                                - name
+                              description: The Secret that contains the CAs.
+                          x-kubernetes-map-type: atomic
+                          x-kubernetes-validations:
+                            - rule: "has(self.configMapRef) != has(self.secretRef)"
+                              message: a trust bundle must set exactly one of 'configMapRef' and 'secretRef'
+                          description: Additional CAs for client connections. Members accept every client certificate that they sign, and they are added to ca.crt in the client Secret. Changes take effect without a restart.
                           nullable: true
                       x-kubernetes-validations:
                         - rule: "self.mode == 'Permissive' || oldSelf.mode == 'Permissive' || (self.mode == 'Plaintext') == (oldSelf.mode == 'Plaintext')"
@@ -1501,7 +1554,7 @@ spec:
                                   description: The Secret with tls.crt, tls.key and ca.crt that the operator presents to members on the client port. If omitted, the members' Secret is used.
                               required:
                                 - memberSecretRef
-                              description: Uses certificates from externally managed Secrets in the same namespace. The operator only reads these Secrets, and members load updated certificates without a restart.
+                              description: Uses certificates from externally managed Secrets in the same namespace. The operator validates these Secrets and copies them for the members, which load updated certificates without a restart.
                             certManager:
                               type: object
                               properties:
@@ -1543,16 +1596,71 @@ spec:
                                   maximum: 876000
                               required:
                                 - issuerRef
-                              description: Uses cert-manager to issue certificates. The operator creates a Certificate for each member, for itself and for applications, and cert-manager maintains their Secrets. The issuer is responsible for rotating its CA.
+                              description: Uses cert-manager to issue certificates. The operator creates a Certificate for each member, for itself and for applications, and copies the issued certificates to their Secrets. If the issuer's CA changes, the old and the new CA overlap.
                           x-kubernetes-map-type: atomic
                           x-kubernetes-validations:
                             - rule: "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1"
                               message: an issuer must set exactly one of 'selfSigned', 'provided' and 'certManager'
                           description: "The issuer of the peer certificates. Its kind is immutable. Default: {\"selfSigned\":{}}."
                           nullable: true
+                        trustBundle:
+                          type: object
+                          properties:
+                            configMapRef:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  description: "Name of the object in the same namespace. Example: company-cas."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                      message: must have a valid format, such as company-cas
+                                  maxLength: 253
+                                key:
+                                  type: string
+                                  description: "Key that contains the PEM-encoded CA certificates. Default: ca.crt."
+                                  pattern: "^[-._a-zA-Z0-9]+$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
+                                      message: must have a valid format, such as ca.crt
+                                  maxLength: 253
+                              required:
+                                - name
+                              description: The ConfigMap that contains the CAs, such as the target of a trust-manager Bundle.
+                            secretRef:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  description: "Name of the object in the same namespace. Example: company-cas."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                      message: must have a valid format, such as company-cas
+                                  maxLength: 253
+                                key:
+                                  type: string
+                                  description: "Key that contains the PEM-encoded CA certificates. Default: ca.crt."
+                                  pattern: "^[-._a-zA-Z0-9]+$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
+                                      message: must have a valid format, such as ca.crt
+                                  maxLength: 253
+                              required:
+                                - name
+                              description: The Secret that contains the CAs.
+                          x-kubernetes-map-type: atomic
+                          x-kubernetes-validations:
+                            - rule: "has(self.configMapRef) != has(self.secretRef)"
+                              message: a trust bundle must set exactly one of 'configMapRef' and 'secretRef'
+                          description: Additional CAs for peer connections, for an issuer whose Secrets have no ca.crt.
+                          nullable: true
                       x-kubernetes-validations:
                         - rule: "((has(self.issuer) && has(self.issuer.provided)) == (has(oldSelf.issuer) && has(oldSelf.issuer.provided)) && (has(self.issuer) && has(self.issuer.certManager)) == (has(oldSelf.issuer) && has(oldSelf.issuer.certManager)))"
                           message: the kind of tls.peer.issuer is immutable; create another StoreCluster and migrate the data to it
+                        - rule: "!has(self.trustBundle) || (has(self.issuer) && !has(self.issuer.selfSigned))"
+                          message: tls.peer.trustBundle requires a provided or certManager issuer, because any certificate from its CAs could otherwise act as a member
                       description: "TLS between members, which always use mTLS. Default: {}."
                       default: {}
                     extraSANs:
@@ -1578,10 +1686,23 @@ spec:
                         - rule: "!self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')"
                           message: "must be a valid date and time, such as 2026-11-27T20:34:00Z"
                       maxLength: 35
+                    distrustedCAs:
+                      type: array
+                      items:
+                        type: string
+                        pattern: "^[0-9a-f]{40}$"
+                        x-kubernetes-validations:
+                          - rule: "self.matches('^[0-9a-f]{40}$')"
+                            message: must have a valid format, such as 0123456789abcdef0123456789abcdef01234567
+                        maxLength: 40
+                      description: "Key IDs of compromised CAs, from status.tls.trustedCAs. They are removed from the trust bundles at once, without an overlap, so connections that depend on them fail. A self-signed CA is replaced. Example: 0123456789abcdef0123456789abcdef01234567."
+                      x-kubernetes-list-type: set
+                      maxItems: 64
+                      nullable: true
                     caOverlapSeconds:
                       type: integer
                       format: int32
-                      description: "Number of seconds for which the old and new CAs overlap, counted from the start of a self-signed client CA rotation. During the overlap, clients that trust only the old CA keep working. The overlap ends earlier if you confirm the rotation, or if the old CA is about to expire. Default: 15552000."
+                      description: "Number of seconds for which the old and new CAs overlap, counted from the start of a client CA rotation. During the overlap, clients that trust only the old CA keep working. The overlap ends earlier if you confirm the rotation, or if the old CA or its certificates are about to expire. A cluster with replication.sites ignores this limit, because the other sites depend on the old CA. Default: 15552000."
                       minimum: 0
                       maximum: 999999999
                   x-kubernetes-validations:
@@ -1815,7 +1936,7 @@ spec:
                               maxLength: 253
                           required:
                             - claimName
-                          description: A volume that every member mounts.
+                          description: A volume, such as NFS. The backup agents then run in their own pods.
                       x-kubernetes-validations:
                         - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
                           message: a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'
@@ -2040,7 +2161,7 @@ spec:
                               maxLength: 253
                           required:
                             - claimName
-                          description: A volume that every member mounts.
+                          description: A volume, such as NFS. The backup agents then run in their own pods.
                       x-kubernetes-validations:
                         - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
                           message: a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'
@@ -2193,7 +2314,7 @@ spec:
                           message: requests.ephemeral-storage must not exceed limits.ephemeral-storage; lower the request or raise the limit
                         - rule: "!has(self.limits) || !('memory' in self.limits) || !quantity(string(self.limits['memory'])).isLessThan(quantity('256Mi'))"
                           message: limits.memory must be at least 256Mi, the minimum for a member or its backup agent
-                      description: CPU and memory of the backup agent in each member's pod. Defaults apply to CPU or memory only if neither its request nor its limit is set. By default, the agent gets a tenth of the store container's CPU request and a quarter of its CPU limit. The agent requests 64Mi of memory and has the same memory limit as the store container. If the store container has no memory limit, the agent is limited to the store container's memory request or 512Mi, whichever is greater.
+                      description: Resources of each member's backup agent. Defaults apply to CPU or memory only if neither its request nor its limit is set. By default, the agent gets a tenth of the store container's CPU request and a quarter of its CPU limit. The agent requests 64Mi of memory and has the same memory limit as the store container. If the store container has no memory limit, the agent is limited to the store container's memory request or 512Mi, whichever is greater. With an ephemeral-storage limit, the agent runs in its own pod.
                       nullable: true
                     scratchSize:
                       anyOf:
@@ -2204,7 +2325,7 @@ spec:
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
-                      description: "Maximum disk space on the node that the agent uses, such as 20Gi. A restore verification needs up to three times the size of the store for each location. Backups need none, except with images of version 0.1.0. An operation that needs more space fails with an error. Default: eight times server.quota."
+                      description: "Maximum disk space on the node that the agent uses, such as 20Gi. A restore verification needs up to three times the size of the store for each location. Backups need none, except with images of version 0.1.0. An operation fails with an error if it needs more, or more than half of the agent's ephemeral-storage limit. Default: eight times server.quota."
                       x-kubernetes-validations:
                         - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
                           message: must be a size between 1Mi and 1Pi, such as 20Gi
@@ -5907,7 +6028,7 @@ spec:
                         description: Time at which the member was removed.
                       reason:
                         type: string
-                        description: "Machine-readable reason for the removal: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedExternally, ReplacedOnRequest, Relocated, Restored or Repaired."
+                        description: "Machine-readable reason for the removal: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedExternally, ReplacedOnRequest, Relocated, Restored, Canceled or Repaired."
                       message:
                         type: string
                         description: Human-readable explanation of the removal.
@@ -5991,6 +6112,31 @@ spec:
                         - phase
                         - replaces
                       description: Status of the peer CA rotation, if one is in progress.
+                    trustedCAs:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          port:
+                            type: string
+                            description: "The port on which the CA is trusted: client or peer."
+                          keyID:
+                            type: string
+                            description: Key ID of the CA. To remove a compromised CA, add this value to spec.tls.distrustedCAs.
+                          subject:
+                            type: string
+                            description: Subject of the CA certificate.
+                          notAfter:
+                            type: string
+                            format: date-time
+                            description: Time at which the CA certificate expires.
+                        required:
+                          - port
+                          - keyID
+                          - subject
+                          - notAfter
+                      description: The CAs in the members' trust bundles.
+                      x-kubernetes-list-type: atomic
                   description: Status of TLS and the certificates.
                 backup:
                   type: object

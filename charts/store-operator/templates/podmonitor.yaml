@@ -18,7 +18,7 @@ spec:
     matchLabels:
       app.kubernetes.io/managed-by: store-operator
     matchExpressions:
-      - key: storecluster.io/cluster
+      - key: app.kubernetes.io/instance
         operator: Exists
   podMetricsEndpoints:
     - port: metrics
@@ -31,15 +31,16 @@ spec:
           separator: /
           targetLabel: job
           replacement: etcd/$1
-    # Backup agents use a separate job, because etcd's alerts count every target of an etcd job as a member.
+    # Backup agents use a separate job, because etcd's alerts count every target of an etcd job as a member. An agent
+    # that has its own pod lacks the label storecluster.io/cluster.
     - port: backup
       path: /metrics
       interval: {{ .Values.metrics.podMonitor.interval }}
       relabelings:
-        - sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_pod_label_storecluster_io_cluster]
+        - sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_pod_label_app_kubernetes_io_instance]
           separator: /
           targetLabel: job
           replacement: backup/$1
-        - sourceLabels: [__meta_kubernetes_pod_label_storecluster_io_cluster]
+        - sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance]
           targetLabel: cluster
 {{- end }}

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Operator.Api;
 using Operator.Cli.Kubernetes;
 using Operator.Cli.Platform;
+using Operator.Core.Backup;
 using Operator.Core.Model;
 
 namespace Operator.Cli.Commands;
@@ -65,13 +66,19 @@ static class ReportCommand
         );
         var system = kubectl.InNamespace(run.Parsed.GetRequiredValue(ConnectionOptions.OperatorNamespace));
         var logs = (await MemberPod.ListAsync(run.Kubectl, cluster))
-            .Select(pod => (File: pod.Member.Pod, From: kubectl, Pods: $"pod/{pod.Member.Pod}"))
+            .SelectMany(PodNames)
+            .Select(pod => (File: pod, From: kubectl, Pods: $"pod/{pod}"))
             .Append(("operator", system, $"--selector=app.kubernetes.io/name={Labels.Operator}"));
         foreach (var (file, from, pods) in logs)
         {
             yield return ($"{file}.log", await TextAsync(from, ["logs", pods, .. LogFlags]));
             yield return ($"{file}.previous.log", await TextAsync(from, ["logs", pods, "--previous", .. LogFlags]));
         }
+
+        string[] PodNames(MemberPod pod) =>
+            cluster.Spec.Backup is null || AgentContainer.IsIn(pod.Pod.Spec)
+                ? [pod.Member.Pod]
+                : [pod.Member.Pod, pod.Member.AgentPod];
 
         bool BelongsToCluster(JsonNode? reference) => ReservedNames.Contains(name, (string?)reference?["name"] ?? "");
     }

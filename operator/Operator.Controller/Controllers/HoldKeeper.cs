@@ -65,7 +65,7 @@ sealed class HoldKeeper(
             isNamespaceDeleted = response.Value is not { Metadata.DeletionTimestamp: null };
         }
 
-        var (cluster, pods) = (caches.Clusters.Get(key), caches.MemberPods(key));
+        var (cluster, pods) = (caches.Clusters.Get(key), caches.MemberAndAgentPods(key));
         var reports = await agents.GetReportsAsync(key, pods, cancellation);
         var now = time.GetUtcNow().UtcDateTime;
         var run = HoldRun.Decide(held, cluster, reports, isNamespaceDeleted, now);

@@ -51,7 +51,7 @@ sealed class StoreBackupController(
         var own = ObjectKey.Of(entity);
         var key = own with { Name = entity.Status?.Cluster ?? entity.Spec.Cluster };
         var cluster = caches.Clusters.Get(key);
-        var pods = caches.MemberPods(key);
+        var pods = caches.MemberAndAgentPods(key);
         var reports = await agents.GetReportsAsync(key, pods, cancellation);
         var now = time.GetUtcNow().UtcDateTime;
         var run = BackupRun.Decide(entity, cluster, reports, now, requestErrors.GetValueOrDefault(own)?.Message);

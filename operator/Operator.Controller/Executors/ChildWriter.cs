@@ -32,9 +32,12 @@ sealed class ChildWriter(ObjectWriter writer, DriftReporter drift)
                 return readError;
             if (live is not null && !writer.BelongsToCluster(live, rendered))
                 return new ResourceConflictError(rendered.Kind, name);
-            // If an existing StatefulSet was not observed, the planner rendered it as if it were new, so patch only its
+            // If a member's StatefulSet was not observed, the planner rendered it as if it were new, so patch only its
             // labels. The next reconcile then finds the StatefulSet and preserves its bootstrap mode and template.
-            var isUnobserved = live is V1StatefulSet && view.StatefulSets.All(set => set.Uid() != live.Uid());
+            var isUnobserved =
+                live is V1StatefulSet
+                && MemberName.Parse(view.Name, name) is not null
+                && view.StatefulSets.All(set => set.Uid() != live.Uid());
             // The pod is read after its StatefulSet and not from the cache, which may lack it (see PodRevision).
             var pod = live is V1StatefulSet ? await writer.GetAsync<V1Pod>($"{name}-0") : default;
             if (pod.Error is { NotFound: false })

@@ -100,10 +100,13 @@ sealed class FullBackupRequester(
         );
         if (view.Tls.SecretsError is { } readError)
             return new SecretsUnreadableError("the cluster's certificate Secrets", readError);
-        if (members.AgentEndpointOf(view, member) is not { } address)
+        if (
+            AgentContainer.PodOf(member, pods) is not { } pod
+            || members.AgentEndpointOf(view, member, pod) is not { } address
+        )
             return null;
         var secrets = await authentication.ReadSecretsAsync(view, cancellation);
-        var isRoot = pods.Any(pod => pod.Name() == member.Pod && AgentContainer.UsesSetupPassword(pod));
+        var isRoot = AgentContainer.UsesSetupPassword(pod);
         var login = isRoot ? secrets?.Operator : secrets?.Agents;
         if (login?.ReadError is { } rejected)
             return new SecretsUnreadableError("the Secret with the backup agent's password", rejected);

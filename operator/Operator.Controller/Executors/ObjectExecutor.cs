@@ -40,6 +40,7 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             Step.DeletePod delete => writer.DeleteAsync<V1Pod>(delete.Pod, delete.Uid, grace: delete.Force ? 0 : null),
             Step.DeleteStatefulSet delete => writer.DeleteAsync<V1StatefulSet>(delete.Member.ToString(), delete.Uid),
             Step.Delete { Child: V1NetworkPolicy policy } => DeleteAsync(policy),
+            Step.Delete { Child: V1StatefulSet set } => DeleteAsync(set),
             Step.Delete { Child: V1Pod pod } => DeleteAsync(pod),
             Step.Delete { Child: V1Service service } => DeleteAsync(service),
             Step.Delete { Child: V1PodDisruptionBudget budget } => DeleteAsync(budget),

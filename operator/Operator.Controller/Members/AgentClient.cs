@@ -36,12 +36,12 @@ sealed class AgentClient(MemberDialer dial)
     )
     {
         var responses = await Task.WhenAll(
-            from pod in pods
-            where pod.Spec?.Containers?.Any(container => container.Name == ContainerNames.Agent) == true
-            where pod.Status is { Phase: "Running", PodIP.Length: > 0 }
-            let member = MemberName.FromPodName(cluster.Name, pod.Metadata.Name)
-            where member is not null
-            select QueryAsync(member!.Value, pod)
+            from member in pods.Select(pod => AgentContainer.MemberOf(cluster.Name, pod))
+                .OfType<MemberName>()
+                .Distinct()
+            let pod = AgentContainer.PodOf(member, pods)
+            where pod?.Status is { Phase: "Running", PodIP.Length: > 0 }
+            select QueryAsync(member, pod!)
         );
         return responses.Where(one => one.Report is not null).ToDictionary(one => one.Member, one => one.Report!);
 

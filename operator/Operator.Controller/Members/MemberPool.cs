@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
+using k8s.Models;
 using Operator.Api;
 using Operator.Api.Schema;
 using Operator.Controller.KubernetesApi;
@@ -40,11 +41,12 @@ sealed class MemberPool(TimeProvider time, MemberDialer dial, bool deadlines = t
     /// Returns the member's client endpoint, using the TLS mode of the running pod. Returns <c>null</c> if the pod has
     /// no address or the operator has no certificate.
     /// </summary>
-    public MemberEndpoint? EndpointOf(ClusterView view, MemberName member) => EndpointOf(view, member, Ports.Client);
+    public MemberEndpoint? EndpointOf(ClusterView view, MemberName member) =>
+        EndpointOf(view, member, view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Pod), Ports.Client);
 
     /// <summary>Returns the control endpoint of the member's backup agent, which always uses mTLS.</summary>
-    public MemberEndpoint? AgentEndpointOf(ClusterView view, MemberName member) =>
-        EndpointOf(view, member, Ports.AgentControl);
+    public MemberEndpoint? AgentEndpointOf(ClusterView view, MemberName member, V1Pod agent) =>
+        EndpointOf(view, member, agent, Ports.AgentControl);
 
     /// <summary>
     /// Returns the endpoint of a voter that knows the current leader. Passwords and keys are sent to this member, so it
@@ -60,9 +62,8 @@ sealed class MemberPool(TimeProvider time, MemberDialer dial, bool deadlines = t
             .Select(report => EndpointOf(view, report.Key))
             .FirstOrDefault(address => address is not null);
 
-    MemberEndpoint? EndpointOf(ClusterView view, MemberName member, int port)
+    MemberEndpoint? EndpointOf(ClusterView view, MemberName member, V1Pod? pod, int port)
     {
-        var pod = view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Pod);
         if (pod?.Status?.PodIP is not { Length: > 0 } ip)
             return null;
         var plaintext = new MemberEndpoint(ip, port, member.Host(view.Namespace), Tls: null)
@@ -80,15 +81,9 @@ sealed class MemberPool(TimeProvider time, MemberDialer dial, bool deadlines = t
     /// </summary>
     MemberTrust? TrustOf(ClusterView view)
     {
-        var secret = view.OperatorCertificate;
-        if (CertificateSecret.Leaf(secret) is not { KeyPem: { } key } certificate)
+        if (CertificateSecret.Leaf(view.OperatorCertificate) is not { KeyPem: { } key } certificate)
             return null;
-        var more =
-            view.Spec.Issuer(TlsSide.Client).Provided is { } refs
-            && view.Tls.ExternalSecrets.GetValueOrDefault(refs.Member.Name) is { } members
-                ? Certificate.Read(members, CertificateSecret.CAEntry, keyEntry: null)?.Pem
-                : CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, TlsSide.Client)))?.Bundle;
-        var caBundle = $"{OwnedSecret.Text(secret!, CertificateSecret.CAEntry)}\n{more}";
+        var caBundle = view.OperatorTrust;
         var fingerprint = MemberTrust.Fingerprint(certificate.Pem, key, caBundle);
         var cluster = ObjectKey.Of(view.Cluster);
         if (trusts.TryGetValue(cluster, out var before) && before.HasFingerprint(fingerprint))

@@ -47,7 +47,7 @@ sealed class CacheRefresher(KubeApi api, Caches caches)
         if (error is not null)
             return (Freshness.Unchanged, new WrappedError("cannot confirm that the step is still safe", error));
         var isUnchanged =
-            AreSame(view.StatefulSets, caches.StatefulSets.OwnedBy(key))
+            AreSame(view.StatefulSets, caches.MemberSets(key))
             && AreSame(view.Claims, caches.Claims.OwnedBy(key))
             && AreSame(view.Pods, caches.MemberPods(key))
             && view.Unreadable.SequenceEqual(caches.UnreadableOf(key));

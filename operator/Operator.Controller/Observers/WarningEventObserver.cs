@@ -30,7 +30,7 @@ sealed class WarningEventObserver(KubeApi api)
         // Stalled condition.
         var isResuming =
             before is null && view.Status.Members?.Any(one => one.State == nameof(MemberState.Failed)) == true;
-        foreach (var uid in Subjects(view).OfType<string>())
+        foreach (var uid in Subjects(view).Concat(view.SeparateAgents.Select(agent => agent.Awaited)).OfType<string>())
         {
             var set = view.StatefulSets.FirstOrDefault(set => set.Metadata.Uid == uid)?.Metadata;
             // The key includes the StatefulSet's generation, so that a template change restarts the wait.

@@ -8,8 +8,8 @@ using Operator.Core.Workload;
 namespace Operator.Core.Backup;
 
 /// <summary>
-/// Adds the backup agent sidecar to a member's pod. It uses the store image and has no Kubernetes token. It has no
-/// readiness probe, so that the pod stays ready while backups fail.
+/// Adds the backup agent to a member's pod or to its own. It uses the store image and has no Kubernetes token. It has
+/// no readiness probe, so that the pod stays ready while backups fail.
 /// </summary>
 public static class AgentContainer
 {
@@ -18,13 +18,10 @@ public static class AgentContainer
         LoginDirectory = "/etc/store/backup-login",
         RootUser = "--user=root";
 
-    /// <summary>
-    /// The volume for restore verification and for the backups of version 0.1.0, which could fill the data volume.
-    /// An emptyDir volume is therefore used, even though kubectl drain then needs an extra flag.
-    /// </summary>
-    const string Scratch = "backup-scratch";
+    const string Scratch = AgentPlacement.ScratchVolume;
 
-    internal static void AddTo(PodBuilder pod)
+    /// <param name="member">The agent's member, if the pod is not that member's.</param>
+    internal static void AddTo(PodBuilder pod, MemberName? member = null)
     {
         var cluster = pod.Cluster;
         if (cluster.Spec.Backup is not { } backup)
@@ -45,7 +42,12 @@ public static class AgentContainer
         // The member's host name is built from this variable, so that all members have the same template. By the
         // variable, the cluster name and the control URL, an agent without a key knows that spec.backup.unencrypted is
         // true. An agent of version 0.1.0 would reject --unencrypted.
-        agent.Env = [FieldVariable.Create(Pod, "metadata.name")];
+        agent.Env =
+        [
+            member is { Pod: var name }
+                ? new V1EnvVar { Name = Pod, Value = name }
+                : FieldVariable.Create(Pod, "metadata.name"),
+        ];
         agent.Ports =
         [
             Ports.ContainerPort("backup", Ports.Agent),
@@ -65,7 +67,7 @@ public static class AgentContainer
             .. mounts.SelectMany(each => each.Mounts()),
         ];
         // Set the volume's size limit to twice the space that the agent may use, because the kubelet evicts the
-        // member's pod if the limit is exceeded.
+        // pod if the limit is exceeded.
         var scratch = new V1EmptyDirVolumeSource { SizeLimit = new($"{2 * scratchBytes}") };
         pod.AddVolumes([
             new V1Volume { Name = Scratch, EmptyDir = scratch },
@@ -85,6 +87,41 @@ public static class AgentContainer
     }
 
     /// <summary>
+    /// Passes the agent its ephemeral-storage limit, which a LimitRange or the platform may set at admission. An agent
+    /// of version 0.1.0 ignores the variable, so adding it is no reason to restart a member.
+    /// </summary>
+    internal static void AddStorageLimit(PodBuilder pod)
+    {
+        if (Find(pod.Spec) is not { } agent || !AgentPlacement.HasEphemeralScratch(pod.Cluster.Spec))
+            return;
+        var limit = new V1ResourceFieldSelector
+        {
+            Resource = $"limits.{AgentPlacement.EphemeralStorage}",
+            Divisor = new("1"),
+        };
+        agent.Env.Add(
+            new V1EnvVar
+            {
+                Name = "EPHEMERAL_STORAGE_LIMIT",
+                ValueFrom = new() { ResourceFieldRef = limit },
+            }
+        );
+    }
+
+    public static bool IsIn(V1PodSpec? pod) => Find(pod) is not null;
+
+    /// <summary>Returns the member that a pod belongs to, whether it is the member's pod or its agent's.</summary>
+    public static MemberName? MemberOf(string cluster, V1Pod pod) =>
+        MemberName.FromPodName(cluster, pod.Name()) ?? MemberName.FromAgentPodName(cluster, pod.Name());
+
+    /// <summary>Returns the pod that runs a member's agent, or <c>null</c> if there is none.</summary>
+    public static V1Pod? PodOf(MemberName member, IEnumerable<V1Pod> pods) =>
+        pods.FirstOrDefault(pod => MemberOf(member.Cluster, pod) == member && IsIn(pod.Spec));
+
+    static V1Container? Find(V1PodSpec? pod) =>
+        pod?.Containers?.FirstOrDefault(container => container.Name == ContainerNames.Agent);
+
+    /// <summary>
     /// Returns the backup location from the agent's arguments, or <c>null</c> if the pod has no backup location. The
     /// result has the same format that agents report. The agent's own report is not trusted, because a compromised
     /// agent could name any location.
@@ -96,8 +133,7 @@ public static class AgentContainer
 
     static string? LocationOf(V1Pod pod, string flag)
     {
-        var location = pod
-            .Spec?.Containers?.FirstOrDefault(container => container.Name == ContainerNames.Agent)
+        var location = Find(pod.Spec)
             ?.Args?.FirstOrDefault(argument => argument.StartsWith(flag, StringComparison.Ordinal))
             ?[flag.Length..];
         // If the location is a bucket with no prefix, add a trailing slash to match the format that agents report.
@@ -105,10 +141,7 @@ public static class AgentContainer
     }
 
     /// <summary>Checks the pod, because its agent keeps the password until a rolling update restarts it.</summary>
-    public static bool UsesSetupPassword(V1Pod pod) =>
-        pod.Spec?.Containers?.Any(container =>
-            container.Name == ContainerNames.Agent && container.Args?.Contains(RootUser) == true
-        ) == true;
+    public static bool UsesSetupPassword(V1Pod pod) => Find(pod.Spec)?.Args?.Contains(RootUser) == true;
 
     /// <summary>
     /// Returns the limit for scratch space, in bytes. The default is twice the space that an agent of version 0.1.0

@@ -1,5 +1,8 @@
+using k8s;
+using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Workload;
 
 namespace Operator.Core.Backup;
 
@@ -9,7 +12,16 @@ sealed class BackupFeature : Feature
     public override IEnumerable<string?> Validate(StoreCluster cluster) =>
         [SecondLocation.Validate(cluster.Spec.Backup)];
 
-    public override void ConfigureTemplate(PodBuilder pod) => AgentContainer.AddTo(pod);
+    public override IEnumerable<IKubernetesObject<V1ObjectMeta>> Children(ClusterView view) =>
+        view.SeparateAgents.Select(agent => agent.StatefulSet);
+
+    public override void ConfigureTemplate(PodBuilder pod)
+    {
+        if (!AgentPlacement.IsSeparate(pod.Cluster))
+            AgentContainer.AddTo(pod);
+    }
+
+    public override void ConfigureMember(PodBuilder pod, MemberIdentity member) => AgentContainer.AddStorageLimit(pod);
 
     public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
         Diagnosis diagnosis,

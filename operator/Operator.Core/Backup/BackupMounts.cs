@@ -18,6 +18,9 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
     /// <summary>The start of each flag that concerns the location.</summary>
     public string Flag { get; init; } = "--";
 
+    /// <summary>Whether the container only reads the location.</summary>
+    public bool IsReadOnly { get; init; }
+
     /// <summary>The backup location, such as s3://bucket/prefix or the mount path of the volume.</summary>
     public string Location => Target.Url ?? $"{DirectoryPath}/volume";
 
@@ -76,7 +79,12 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
         if (Target.S3?.CASecret is not null)
             yield return PodVolumes.ReadOnly($"{Name}-ca", $"{DirectoryPath}/ca");
         if (Target.Volume is not null)
-            yield return new V1VolumeMount { Name = $"{Name}-volume", MountPath = $"{DirectoryPath}/volume" };
+            yield return new V1VolumeMount
+            {
+                Name = $"{Name}-volume",
+                MountPath = $"{DirectoryPath}/volume",
+                ReadOnlyProperty = IsReadOnly ? true : null,
+            };
         if (Key is not null)
             yield return PodVolumes.ReadOnly($"{Name}-key", $"{DirectoryPath}/key");
     }

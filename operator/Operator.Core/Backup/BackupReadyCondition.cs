@@ -112,7 +112,10 @@ static class BackupReadyCondition
 
     static ConditionValue NotInspected(ClusterView view) =>
         view.Backup.Agents.Count == 0
-            ? ConditionValue.Unknown(BackupReasons.BackupAgentUnreachable, "no backup agent is responding")
+            ? ConditionValue.Unknown(
+                BackupReasons.BackupAgentUnreachable,
+                $"no backup agent is responding{AgentRules.Obstacle(view)}"
+            )
             : ConditionValue.Unknown(
                 Reason.NotObserved,
                 "the agents have not inspected the backups yet"
@@ -126,7 +129,7 @@ static class BackupReadyCondition
         if (view.Backup.Agents.Count == 0)
             return ConditionValue.False(
                 BackupReasons.BackupAgentUnreachable,
-                $"{behind}, and no backup agent is responding"
+                $"{behind}, and no backup agent is responding{AgentRules.Obstacle(view)}"
             );
         return view.Backup.Agents.LastFailure() is { } failure && failure.At.UtcDateTime > until
             ? ConditionValue.False(failure.Reason, $"{behind}: {AgentContainer.DescribeFailure(backup, failure)}")

@@ -292,10 +292,9 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
     ) =>
         agents.Count == 0 ? "no backup agent is responding"
         : requestError is not null ? $"the backup request failed: {requestError}"
-        : status.Id is not null ? "the restore verification is in progress"
-        // Agents keep reporting a failure after it has ended, such as their rejection by a new cluster.
-        : agents.LastFailure()?.At.UtcDateTime < status.StartedAt ? "the backup is in progress"
-        : $"the backup is in progress{LastFailureSuffix(cluster, agents)}";
+        : $"the {(status.Id is null ? "backup" : "restore verification")} is in progress"
+            // Agents keep reporting a failure after it has ended, such as their rejection by a new cluster.
+            + (agents.LastFailure()?.At.UtcDateTime < status.StartedAt ? "" : LastFailureSuffix(cluster, agents));
 
     internal static string LastFailureSuffix(
         StoreCluster? cluster,

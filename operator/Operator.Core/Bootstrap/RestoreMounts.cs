@@ -31,7 +31,10 @@ sealed record RestoreMounts(
         restore.Snapshot switch
         {
             { Url: { } url } snapshot => ForUrl(name, snapshot, url, platform),
-            { From: { } from, Path: { } path } => ForFile(new BackupMounts(name, from, Key: null), path),
+            { From: { } from, Path: { } path } => ForFile(
+                new BackupMounts(name, from, Key: null) { IsReadOnly = true },
+                path
+            ),
             _ => ForBackups(name, restore),
         };
 
@@ -42,7 +45,10 @@ sealed record RestoreMounts(
             restore.From
                 ?? throw new InvalidOperationException("the StoreBackup reference must be resolved before the restore"),
             restore.EncryptionKeySecret
-        );
+        )
+        {
+            IsReadOnly = true,
+        };
         return new(
             [$"--location={mounts.Location}", .. mounts.Arguments(), .. RecoveryPointArguments(restore), Scratch],
             [.. mounts.Mounts()],

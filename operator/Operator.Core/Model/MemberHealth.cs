@@ -60,6 +60,7 @@ public sealed record MemberHealth(MemberName Name, Health Health)
             || HasStalePeerUrl
             || IsRestartRequested
             || HasForeignPod
+            || HoldsRestoreVolume
         );
 
     public bool IsRestartRequested =>
@@ -67,6 +68,15 @@ public sealed record MemberHealth(MemberName Name, Health Health)
         || Predates(Annotations.RestartedAt, Annotation(StatefulSet?.Spec.Template.Metadata, Annotations.RestartedAt));
 
     public bool HasForeignPod => StatefulSet is not null && Pod is not null && PodRevision.IsForeign(StatefulSet, Pod);
+
+    /// <summary>
+    /// Whether the seed's pod still has the PVC from which it read backups. The volume stays attached while the pod
+    /// exists, and the kubelet could not start the pod again without it, as after a reboot.
+    /// </summary>
+    bool HoldsRestoreVolume => HasRestoreVolume(Pod?.Spec) && !HasRestoreVolume(StatefulSet?.Spec.Template.Spec);
+
+    static bool HasRestoreVolume(V1PodSpec? pod) =>
+        pod?.Volumes?.Any(volume => volume.Name == $"{ContainerNames.Restore}-volume") == true;
 
     bool Predates(string annotation, string? request) =>
         request is not null && Pod is not null && Pod.GetAnnotation(annotation) != request;

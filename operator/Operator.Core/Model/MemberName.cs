@@ -12,9 +12,16 @@ public readonly record struct MemberName(string Cluster, int Number) : IComparab
 {
     internal const string PeerUrlFlag = "--initial-advertise-peer-urls=";
 
+    const string AgentSuffix = "-backup";
+
     public string Pod => $"{this}-0";
 
     public string Claim => $"data-{this}-0";
+
+    /// <summary>The name of the backup agent's StatefulSet, if the agent is not a sidecar.</summary>
+    public string Agent => $"{this}{AgentSuffix}";
+
+    public string AgentPod => $"{Agent}-0";
 
     /// <summary>
     /// Returns the DNS name that peers and clients use. It omits the cluster domain, which is not always cluster.local.
@@ -46,6 +53,12 @@ public readonly record struct MemberName(string Cluster, int Number) : IComparab
     /// </summary>
     public static MemberName? FromPodName(string cluster, string pod) =>
         pod.EndsWith("-0", StringComparison.Ordinal) ? Parse(cluster, pod[..^2]) : null;
+
+    public static MemberName? FromAgentName(string cluster, string set) =>
+        set.EndsWith(AgentSuffix, StringComparison.Ordinal) ? Parse(cluster, set[..^AgentSuffix.Length]) : null;
+
+    public static MemberName? FromAgentPodName(string cluster, string pod) =>
+        pod.EndsWith("-0", StringComparison.Ordinal) ? FromAgentName(cluster, pod[..^2]) : null;
 
     public static MemberName? FromClaimName(string cluster, string claim) =>
         claim.StartsWith("data-", StringComparison.Ordinal) ? FromPodName(cluster, claim["data-".Length..]) : null;

@@ -1,5 +1,7 @@
+using System.Globalization;
 using k8s;
 using k8s.Models;
+using Operator.Api;
 
 namespace Operator.Core.Model;
 
@@ -15,6 +17,9 @@ public static class Names
     public static string DisruptionBudget(string cluster) => cluster;
 
     public static string NetworkPolicy(string cluster) => cluster;
+
+    /// <summary>The dot keeps this name from being that of another cluster's policy.</summary>
+    public static string AgentNetworkPolicy(string cluster) => $"{cluster}.backup";
 
     public static string PodMonitor(string cluster) => cluster;
 
@@ -161,8 +166,15 @@ public static class Annotations
     /// <summary>The pod annotation that contains the start time of the attempt for which the pod is quiesced.</summary>
     public const string QuiescedAt = "storecluster.io/quiesced-at";
 
+    /// <summary>Returns the value of <see cref="QuiescedAt"/>.</summary>
+    public static string AttemptOf(QuiesceStatus quiesce) =>
+        quiesce.StartedAt.ToString("u", CultureInfo.InvariantCulture);
+
     /// <summary>The annotation that contains the fingerprint of the spec of a pod that checks an image.</summary>
     public const string ImageCheck = "storecluster.io/image-check";
+
+    /// <summary>The annotation that names the Secret from which the operator has copied a certificate.</summary>
+    public const string CopyOf = "storecluster.io/copy-of";
 
     /// <summary>The annotation that records when the operator last wrote a certificate Secret.</summary>
     public const string UpdatedAt = "storecluster.io/updated-at";
@@ -190,15 +202,18 @@ public static class ReservedNames
         name == Names.ClientService(cluster)
         || name == Names.PeerService(cluster)
         || name == Names.DisruptionBudget(cluster)
+        || name == Names.AgentNetworkPolicy(cluster)
         || name == SecretNames.OperatorLogin(cluster)
         || name == SecretNames.AgentLogin(cluster)
-        || name == SecretNames.Operator(cluster)
-        || name == SecretNames.Applications(cluster)
+        || SecretNames.WithoutIssuedSuffix(name) == SecretNames.Operator(cluster)
+        || SecretNames.WithoutIssuedSuffix(name) == SecretNames.Applications(cluster)
         || name == SecretNames.DataStore(cluster)
         || TlsSides.All.Any(side => name == SecretNames.CA(cluster, side))
         || SecretNames.OwnerOf(cluster, name) is not null
         || MemberName.Parse(cluster, name) is not null
         || MemberName.FromPodName(cluster, name) is not null
+        || MemberName.FromAgentName(cluster, name) is not null
+        || MemberName.FromAgentPodName(cluster, name) is not null
         || MemberName.FromClaimName(cluster, name) is not null;
 }
 
@@ -210,6 +225,11 @@ public static class Labels
     /// <summary>The pod label that is false while <c>Routing</c> keeps clients away from a member.</summary>
     public const string Routed = "storecluster.io/routed";
 
+    /// <summary>The labels of a backup agent's own pod, with the names of its cluster and of its member.</summary>
+    public const string AgentOf = "storecluster.io/agent-of",
+        AgentOfMember = "storecluster.io/agent-of-member";
+
+    public const string Instance = "app.kubernetes.io/instance";
     public const string ManagedBy = "app.kubernetes.io/managed-by";
     public const string Operator = "store-operator";
     public const string ManagedByOperator = $"{ManagedBy}={Operator}";
@@ -218,13 +238,27 @@ public static class Labels
         new()
         {
             ["app.kubernetes.io/name"] = "store",
-            ["app.kubernetes.io/instance"] = cluster,
+            [Instance] = cluster,
             [ManagedBy] = Operator,
             [Cluster] = cluster,
         };
 
     public static Dictionary<string, string> ForMember(MemberName member) =>
         new(ForCluster(member.Cluster)) { [Member] = member.ToString() };
+
+    /// <summary>
+    /// Returns the labels of a backup agent's own pod. They omit <see cref="Cluster"/>, by which the Services, the
+    /// PodDisruptionBudget and the scheduling constraints select members.
+    /// </summary>
+    public static Dictionary<string, string> ForAgent(MemberName member) =>
+        new()
+        {
+            ["app.kubernetes.io/name"] = "store-backup-agent",
+            [Instance] = member.Cluster,
+            [ManagedBy] = Operator,
+            [AgentOf] = member.Cluster,
+            [AgentOfMember] = member.ToString(),
+        };
 
     const string VeleroRestore = "velero.io/restore-name";
 

@@ -10,6 +10,10 @@ static class PodVolumes
 
     public static V1VolumeMount Data() => new() { Name = "data", MountPath = "/data" };
 
+    /// <summary>Returns the names of the volumes that the containers mount.</summary>
+    public static IEnumerable<string> MountedBy(IEnumerable<V1Container> containers) =>
+        containers.SelectMany(container => container.VolumeMounts ?? []).Select(mount => mount.Name);
+
     public static V1VolumeMount ReadOnly(string volume, string directory) =>
         new()
         {

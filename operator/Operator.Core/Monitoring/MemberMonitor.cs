@@ -12,7 +12,8 @@ namespace Operator.Core.Monitoring;
 /// </summary>
 public static class MemberMonitor
 {
-    const string Cluster = "__meta_kubernetes_pod_label_storecluster_io_cluster";
+    /// <summary>The label with the cluster's name that the pods of both members and backup agents have.</summary>
+    const string Cluster = "__meta_kubernetes_pod_label_app_kubernetes_io_instance";
 
     public static PodMonitor Build(StoreCluster cluster)
     {
@@ -46,7 +47,14 @@ public static class MemberMonitor
                 },
                 Spec = new PodMonitorSpec
                 {
-                    Selector = new V1LabelSelector { MatchLabels = Labels.Selector(cluster.Metadata.Name) },
+                    Selector = new V1LabelSelector
+                    {
+                        MatchLabels = new Dictionary<string, string>
+                        {
+                            [Labels.ManagedBy] = Labels.Operator,
+                            [Labels.Instance] = cluster.Metadata.Name,
+                        },
+                    },
                     PodMetricsEndpoints =
                     [
                         Endpoint("metrics", "etcd"),

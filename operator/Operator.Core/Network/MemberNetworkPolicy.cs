@@ -2,6 +2,7 @@ using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
 using Operator.Core.Tls;
+using Operator.Core.Workload;
 
 namespace Operator.Core.Network;
 
@@ -61,11 +62,47 @@ public static class MemberNetworkPolicy
                         ),
                         Rule(Monitoring(view, peers), Ports.Metrics, Ports.Agent),
                         Rule(Clients(view), Ports.Client),
+                        .. HasAgentPods(view)
+                            ?
+                            [
+                                Rule(
+                                    [new V1NetworkPolicyPeer { PodSelector = Agents(view) }],
+                                    Ports.Client,
+                                    Ports.Quiesced
+                                ),
+                            ]
+                            : Array.Empty<V1NetworkPolicyIngressRule>(),
                     ],
                 },
             }
         );
     }
+
+    internal static bool HasAgentPods(ClusterView view) =>
+        AgentPlacement.IsSeparate(view.Cluster) || view.SeparateAgents.Count > 0;
+
+    /// <summary>Builds the policy for backup agents in their own pods, with the access that sidecars have.</summary>
+    internal static V1NetworkPolicy BuildForAgents(ClusterView view, NetworkPolicyPeers peers) =>
+        ChildObject.Complete(
+            view.Cluster,
+            new V1NetworkPolicy
+            {
+                Metadata = new V1ObjectMeta { Name = Names.AgentNetworkPolicy(view.Name) },
+                Spec = new V1NetworkPolicySpec
+                {
+                    PodSelector = Agents(view),
+                    PolicyTypes = ["Ingress"],
+                    Ingress =
+                    [
+                        Rule([NamespacePeer(peers.Operator)], Ports.Agent, Ports.AgentControl),
+                        Rule(Monitoring(view, peers), Ports.Agent),
+                    ],
+                },
+            }
+        );
+
+    static V1LabelSelector Agents(ClusterView view) =>
+        new() { MatchLabels = new Dictionary<string, string> { [Labels.AgentOf] = view.Name } };
 
     /// <summary>Returns the sources that may reach the client port, or <c>null</c> to allow all sources.</summary>
     static List<V1NetworkPolicyPeer>? Clients(ClusterView view)

@@ -29,8 +29,14 @@ static class NetworkRules
         var view = diagnosis.View;
         if (view.Network.Peers is not { } peers)
             return null;
-        return view.Spec.Network.Policy == NetworkSpec.None
-            ? ChildObject.Remove(view.Network.Policies, Names.NetworkPolicy(view.Name))
-            : ChildObject.Ensure(MemberNetworkPolicy.Build(view, peers), view.Network.Policies);
+        var (isEnabled, live) = (view.Spec.Network.Policy != NetworkSpec.None, view.Network.Policies);
+        var members = isEnabled
+            ? ChildObject.Ensure(MemberNetworkPolicy.Build(view, peers), live)
+            : ChildObject.Remove(live, Names.NetworkPolicy(view.Name));
+        var agents =
+            isEnabled && MemberNetworkPolicy.HasAgentPods(view)
+                ? ChildObject.Ensure(MemberNetworkPolicy.BuildForAgents(view, peers), live)
+                : ChildObject.Remove(live, Names.AgentNetworkPolicy(view.Name));
+        return view.NextStep(new[] { members?.Step, agents?.Step }.OfType<Step>());
     }
 }

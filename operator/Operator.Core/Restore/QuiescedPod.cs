@@ -1,4 +1,3 @@
-using System.Globalization;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
@@ -22,7 +21,7 @@ sealed class QuiescedPod : Feature
     {
         if (pod.Cluster.Status?.Quiesce is not { } quiesce)
             return;
-        pod.Annotations[Annotations.QuiescedAt] = AttemptOf(quiesce);
+        pod.Annotations[Annotations.QuiescedAt] = Annotations.AttemptOf(quiesce);
         foreach (var container in pod.Spec.Containers)
             container.Args = [.. container.Args.Select(MovePort)];
     }
@@ -32,9 +31,7 @@ sealed class QuiescedPod : Feature
 
     /// <summary>Returns whether a pod or pod template is quiesced for the given attempt.</summary>
     public static bool IsQuiesced(V1ObjectMeta? pod, QuiesceStatus quiesce) =>
-        IsQuiesced(pod) && pod!.Annotations[Annotations.QuiescedAt] == AttemptOf(quiesce);
-
-    static string AttemptOf(QuiesceStatus quiesce) => quiesce.StartedAt.ToString("u", CultureInfo.InvariantCulture);
+        IsQuiesced(pod) && pod!.Annotations[Annotations.QuiescedAt] == Annotations.AttemptOf(quiesce);
 
     static string MovePort(string argument)
     {

@@ -126,11 +126,24 @@ static class SafetyBackup
     static Dictionary<MemberName, AgentReport> QuiescedAgents(RestoreContext context, QuiesceStatus quiesce) =>
         context
             .Agents.Where(agent =>
-                context.Pods.Any(pod =>
+                !HasEarlierAgent(context, quiesce)
+                && context.Pods.Any(pod =>
                     pod.Metadata.Name == agent.Key.Pod && QuiescedPod.IsQuiesced(pod.Metadata, quiesce)
-                ) && (agent.Value.HasScanned || $"{agent.Key}" != context.Cluster!.Status!.Operation?.Member)
+                )
+                && (agent.Value.HasScanned || $"{agent.Key}" != context.Cluster!.Status!.Operation?.Member)
             )
             .ToDictionary();
+
+    /// <summary>
+    /// Returns whether an agent in its own pod has outlived its member. It could still complete a backup that lacks the
+    /// last writes, which would be taken for the final one.
+    /// </summary>
+    static bool HasEarlierAgent(RestoreContext context, QuiesceStatus quiesce) =>
+        context.Agents.Keys.Any(member =>
+            context.Pods.Any(pod =>
+                pod.Metadata.Name == member.AgentPod && !QuiescedPod.IsQuiesced(pod.Metadata, quiesce)
+            )
+        );
 
     /// <summary>Forgets the current backup, except for its hold, which must still be released.</summary>
     static StoreRestoreStatus StartOver(StoreRestoreStatus status) =>

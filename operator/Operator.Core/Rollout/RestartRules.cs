@@ -1,6 +1,7 @@
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Auth;
+using Operator.Core.Backup;
 using Operator.Core.Membership;
 using Operator.Core.Model;
 using Operator.Core.Network;
@@ -132,6 +133,8 @@ static class RestartRules
             );
         if (SiteWaitRules.CheckRestart(diagnosis, next) is { } wouldWait)
             return wouldWait;
+        if (AgentRules.CheckRestart(diagnosis.View, next) is { } lastAgent)
+            return lastAgent;
         if (
             next.Name == diagnosis.Leader?.Name
             && diagnosis.Voters.Count() > 1

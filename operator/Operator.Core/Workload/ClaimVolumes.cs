@@ -4,8 +4,8 @@ namespace Operator.Core.Workload;
 
 /// <summary>
 /// Deduplicates volumes that reference the same PVC. If two volumes of a pod reference one PVC, the kubelet mounts the
-/// first volume and waits forever for the second. Duplicates occur when a cluster is restored from the PVC that is also
-/// its backup target.
+/// first volume and waits forever for the second. Duplicates occur when spec.podTemplate also mounts the PVC of a
+/// backup target or a restore source.
 /// </summary>
 static class ClaimVolumes
 {

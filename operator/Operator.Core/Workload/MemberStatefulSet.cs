@@ -133,7 +133,7 @@ public static class MemberStatefulSet
     }
 
     /// <summary>Builds the pod without spec.podTemplate and without member-specific settings.</summary>
-    static PodBuilder Template(
+    internal static PodBuilder Template(
         IReadOnlyList<Feature> features,
         StoreCluster cluster,
         string image,
@@ -167,6 +167,8 @@ public static class MemberStatefulSet
             },
             Affinity = Placement.Affinity(cluster),
             TopologySpreadConstraints = Placement.SpreadConstraints(cluster),
+            // The empty list is part of the template's fingerprint, so omitting it would restart every member.
+            Volumes = [],
         };
     }
 

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Operator.Api;
+using Operator.Core.Model;
 
 namespace Operator.Core.Workload;
 
@@ -62,9 +63,16 @@ static class PodMerge
 
     /// <summary>
     /// Removes entries for containers that this pod does not run, such as the restore container after the bootstrap.
+    /// Their volumes are removed too, because an unavailable volume would keep the member from starting.
     /// </summary>
     public static void RemoveUnused(V1PodSpec pod)
     {
+        var isRun = pod.Containers.Concat(pod.InitContainers ?? []).ToLookup(container => container.Image is not null);
+        var unused = PodVolumes
+            .MountedBy(isRun[false])
+            .Append(AgentPlacement.ScratchVolume)
+            .Except(PodVolumes.MountedBy(isRun[true]), StringComparer.Ordinal);
+        pod.Volumes = [.. pod.Volumes.ExceptBy(unused, volume => volume.Name, StringComparer.Ordinal)];
         pod.Containers = [.. pod.Containers.Where(container => container.Image is not null)];
         var init = pod.InitContainers?.Where(container => container.Image is not null).ToList();
         pod.InitContainers = init is { Count: > 0 } ? init : null;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Store.Backup.Catalog;
 using Store.Backup.Loops;
 using Store.Backup.Planning;
+using Store.Backup.Scratch;
 using Store.Backup.Startup;
 using Store.Backup.Targets;
 using Store.Cli.Connections;
@@ -216,6 +217,7 @@ public static class AgentCommand
             // Use a subdirectory, because the agent empties it and the configured directory may contain other files.
             ScratchDirectory = Path.GetFullPath(Path.Combine(parsed.GetRequiredValue(ScratchDir), "unfinished")),
             MaxScratchBytes = parsed.GetNumber(ScratchLimit),
+            Eviction = EvictionLimits.Parse(Environment.GetEnvironmentVariable(EvictionLimits.Variable)),
             // The variables in an administrator's shell would let the agent run as root, or against another member.
             Member = ConnectionSettings.Read(
                 FlagReader.WithoutVariables(parsed),

@@ -1,5 +1,6 @@
 using Store.Backup.Catalog;
 using Store.Backup.Planning;
+using Store.Backup.Scratch;
 using Store.Backup.Targets;
 using Store.Client;
 
@@ -32,6 +33,9 @@ public sealed record AgentOptions
     /// The scratch space limit in bytes, or <c>null</c> for no limit other than the size of the disk.
     /// </summary>
     public long? MaxScratchBytes { get; init; }
+
+    /// <summary>The additional limits for scratch space in a pod, or <c>null</c> elsewhere.</summary>
+    public EvictionLimits? Eviction { get; init; }
 
     public BackupSchedule Schedule { get; init; } = BackupSchedule.Default;
 

@@ -15,6 +15,9 @@ public sealed class ScratchSpace(string directory, long? maxBytes = null)
 
     public string DirectoryPath => directory;
 
+    /// <summary>The additional limits in a pod, or <c>null</c> elsewhere.</summary>
+    public EvictionLimits? Eviction { get; init; }
+
     public string PathOf(string name) => Path.Combine(directory, name);
 
     /// <summary>Reserves space until the result is disposed.</summary>
@@ -23,6 +26,8 @@ public sealed class ScratchSpace(string directory, long? maxBytes = null)
     {
         lock (gate)
         {
+            if (Eviction is { } eviction)
+                RequireNoEviction(eviction, bytes);
             if (maxBytes is { } limit && bytes > limit - reserved)
                 throw new BackupException(
                     BackupFailure.Full,
@@ -39,6 +44,25 @@ public sealed class ScratchSpace(string directory, long? maxBytes = null)
             reserved += bytes;
         }
         return new Reservation(this, bytes);
+    }
+
+    void RequireNoEviction(EvictionLimits limits, long bytes)
+    {
+        var needed = reserved + bytes;
+        if (needed > limits.MaxScratchBytes)
+            throw new BackupException(
+                BackupFailure.Full,
+                $"{directory}: {MiB(needed)} of scratch space is required, but the container's ephemeral-storage limit"
+                    + $" is {MiB(limits.ContainerBytes)}; raise spec.backup.resources.limits.ephemeral-storage to six"
+                    + $" times the size of the database"
+            );
+        // Earlier reservations count, because their files may not have been written yet.
+        if (EvictionLimits.UntilDiskPressure(Volume.ForPath(directory)) is var room && needed > room)
+            throw new BackupException(
+                BackupFailure.Full,
+                $"{directory}: {MiB(needed)} of scratch space is required, but the node may evict pods after"
+                    + $" {MiB(room)}; free space on the node's disk"
+            );
     }
 
     internal static string MiB(long bytes) => $"{Math.Ceiling(bytes / 1048576.0):0} MiB";

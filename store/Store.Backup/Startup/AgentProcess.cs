@@ -21,6 +21,13 @@ namespace Store.Backup.Startup;
 public static class AgentProcess
 {
     static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// How long the loops have to stop. A loop can block on a volume or a file, and the member's pod is not replaced
+    /// until the agent exits. An interrupted backup is harmless.
+    /// </summary>
+    static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
+
     static readonly TimeProvider Time = TimeProvider.System;
 
     public static async Task RunAsync(
@@ -46,7 +53,10 @@ public static class AgentProcess
         AgentLog.Serving(logger, options.ListenUrl.ToString(), options.ControlUrl?.ToString() ?? "");
         if (options.EncryptionKeyFile is null)
             AgentLog.NoKey(logger);
-        var scratch = new ScratchSpace(options.ScratchDirectory, options.MaxScratchBytes);
+        var scratch = new ScratchSpace(options.ScratchDirectory, options.MaxScratchBytes)
+        {
+            Eviction = options.Eviction,
+        };
         // Each location starts on its own thread, because opening a volume that hangs blocks.
         List<Task> locations =
         [
@@ -68,8 +78,14 @@ public static class AgentProcess
                 )
             );
         }
-        await Task.WhenAll(locations);
+        await await Task.WhenAny(Task.WhenAll(locations), StopDeadlineAsync(stopping));
         AgentLog.Stopped(logger);
+    }
+
+    static async Task StopDeadlineAsync(CancellationToken stopping)
+    {
+        await Task.Delay(Timeout.InfiniteTimeSpan, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(StopTimeout, CancellationToken.None);
     }
 
     /// <summary>Runs the loops of one location until the agent stops.</summary>

@@ -6,7 +6,7 @@ using Store.Backup.Scratch;
 using Store.State.EtcdFormat;
 using Store.State.StateMachines;
 using Store.Storage;
-using Store.Storage.Data;
+using Store.Storage.Engine;
 
 namespace Store.Backup.Verification;
 
@@ -108,10 +108,8 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
         CancellationToken cancellationToken
     )
     {
-        using var data = DataDirectory.Open(directory, null);
-        var storage = data.OpenStorage(new(1, new(1)), new(), new());
-        using var engine = storage.Engine;
-        using var log = storage.Log;
+        // A data directory would also allocate WAL segments, for which no scratch space is reserved.
+        using var engine = RocksEngine.Open(directory, new());
         // The hash depends on the compacted revision, which may have risen since the member computed the hash.
         var backend = compared is null ? unpacked.Backend : unpacked.CompactedAt(compared.Compacted);
         StateRestore.Run(

@@ -71,15 +71,15 @@ public sealed class SpecValidationTests
     [Fact]
     public void Changing_an_agent_option_restarts_members_but_changing_the_recovery_point_objective_does_not()
     {
-        const string plain = "backup: { target: { volume: { claimName: backups } } }";
+        const string plain = "backup: { target: { s3: { bucket: backups } } }";
         Assert.NotEqual(Render("{}"), Render(plain));
         Assert.NotEqual(
             Render(plain),
-            Render("backup: { target: { volume: { claimName: backups } }, incrementalIntervalSeconds: 5 }")
+            Render("backup: { target: { s3: { bucket: backups } }, incrementalIntervalSeconds: 5 }")
         );
         Assert.Equal(
             Render(plain),
-            Render("backup: { target: { volume: { claimName: backups } }, recoveryPointSeconds: 3600 }")
+            Render("backup: { target: { s3: { bucket: backups } }, recoveryPointSeconds: 3600 }")
         );
     }
 

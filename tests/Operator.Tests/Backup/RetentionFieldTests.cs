@@ -41,7 +41,7 @@ public sealed class RetentionFieldTests
     {
         var backup = new BackupSpec
         {
-            Target = new() { Volume = new() { ClaimName = "backups" } },
+            Target = new() { S3 = new() { Bucket = "backups" } },
             Unencrypted = true,
             Retention = new()
             {

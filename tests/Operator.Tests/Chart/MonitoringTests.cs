@@ -102,12 +102,17 @@ public sealed partial class MonitoringTests
     [InlineData("metrics", "etcd/shop/orders")]
     [InlineData("backup", "backup/shop/orders")]
     [InlineData("client", null)]
-    public async Task The_documented_Kubernetes_scrape_job_labels_members_and_backup_agents(string port, string? job)
+    [InlineData("backup", "backup/shop/orders", "agent_of")]
+    public async Task The_documented_Kubernetes_scrape_job_labels_members_and_backup_agents(
+        string port,
+        string? job,
+        string label = "cluster"
+    )
     {
         // A static target provides the labels that Kubernetes service discovery would return.
         var pod = $$"""
             static_configs: [{ targets: ["10.1.2.3:1"], labels: {
-                  __meta_kubernetes_namespace: shop, __meta_kubernetes_pod_label_storecluster_io_cluster: orders,
+                  __meta_kubernetes_namespace: shop, __meta_kubernetes_pod_label_storecluster_io_{{label}}: orders,
                   __meta_kubernetes_pod_name: orders-1-0, __meta_kubernetes_pod_container_port_name: {{port}} } }]
             """;
         var config = ScrapeConfig("operator/docs/monitoring.md")

@@ -5,6 +5,7 @@ using Operator.Api;
 using Operator.Controller.Crds;
 using Operator.Core;
 using Operator.Core.Auth;
+using Operator.Core.Backup;
 using Operator.Core.Membership;
 using Operator.Core.Model;
 using Operator.Core.Network;
@@ -51,6 +52,7 @@ public sealed class GoldenTests
             .ToList();
         Assert.Equal(
             5
+                + (AgentPlacement.IsSeparate(cluster) ? 1 : 0)
                 + (cluster.Spec.IsAuthRequested ? 1 : 0)
                 + (cluster.Spec is { IsAuthRequested: true, Backup: not null } ? 1 : 0)
                 + (cluster.Spec.Issuer(TlsSide.Client) is { IsSelfSigned: true } ? 2 : 0),
@@ -92,6 +94,8 @@ public sealed class GoldenTests
             "token",
             image
         );
+        if (AgentPlacement.IsSeparate(cluster))
+            yield return AgentStatefulSet.Build(Planner.Features, cluster, first, image);
         foreach (
             var wanted in DesiredCertificate
                 .All(

@@ -19,6 +19,36 @@ sealed class SimulatedBackups(TimeProvider time)
     readonly Dictionary<(string Location, StoreGroup Group), FullBackup> fullBackups = [];
     readonly Dictionary<(string Location, StoreGroup Group, string Name), FullBackup> holds = [];
 
+    /// <summary>The running agents that have their own pods, by the UID of the pod.</summary>
+    readonly Dictionary<string, (string Ip, string Member, IReadOnlyDictionary<string, string> Flags)> pods = [];
+
+    public bool RunsPod(JsonObject pod) => pods.ContainsKey((string)pod["metadata"]!["uid"]!);
+
+    public void StartPod(JsonObject pod, string ip, IReadOnlyDictionary<string, string> flags)
+    {
+        var variables = pod["spec"]!["containers"]![0]!["env"]!.AsArray();
+        var member = (string)variables.Single(variable => (string?)variable!["name"] == "POD_NAME")!["value"]!;
+        pods[(string)pod["metadata"]!["uid"]!] = (ip, member[..^"-0".Length], flags);
+    }
+
+    public void StopPod(JsonObject pod) => pods.Remove((string)pod["metadata"]!["uid"]!);
+
+    /// <summary>
+    /// Returns the member of the agent with this pod IP, as if the agent were its sidecar. An agent responds only while
+    /// its member runs.
+    /// </summary>
+    public StoreProcess? AgentAt(string ip, IEnumerable<StoreGroup> groups) =>
+        (
+            from pod in pods.Values
+            where pod.Ip == ip
+            from member in groups.SelectMany(each => each.Members)
+            where member.Name == pod.Member && member.Process is not null
+            select member.Process! with
+            {
+                Agent = pod.Flags,
+            }
+        ).FirstOrDefault();
+
     /// <summary>The buckets that exist and are accessible to agents.</summary>
     public HashSet<string> Buckets { get; } = new(StringComparer.Ordinal);
 

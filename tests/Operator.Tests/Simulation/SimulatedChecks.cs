@@ -23,7 +23,7 @@ sealed class SimulatedChecks(ObjectTable table, SimulatedStore store)
         {
             var container = pod["spec"]!["containers"]![0]!;
             var name = (string)container["name"]!;
-            var flags = SimulatedStore.Flags(container["args"]!.AsArray().GetValues<string>());
+            var flags = SimulatedKubernetes.FlagsOf(pod, container);
             var mounts = container["volumeMounts"]?.AsArray().Select(mount => (string?)mount!["mountPath"]) ?? [];
             if (flags.TryGetValue("scratch-dir", out var scratch) && !mounts.Contains(scratch))
                 throw new InvalidOperationException("The pod that checks the backups cannot measure their data.");

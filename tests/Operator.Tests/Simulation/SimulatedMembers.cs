@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Operator.Controller.Members;
@@ -36,14 +37,17 @@ sealed class SimulatedMembers(
         CancellationToken cancellationToken
     )
     {
-        if (store.At(endpoint.Ip) is not { } process || store.ShouldDrop())
+        if (
+            (store.At(endpoint.Ip) ?? store.Backups.AgentAt(endpoint.Ip, store.Groups)) is not { } process
+            || store.ShouldDrop()
+        )
             throw new HttpRequestException($"connection refused: {endpoint.Ip}");
         if (endpoint.Port == Ports.Client && !process.ServesClients)
             throw new HttpRequestException($"connection refused: {endpoint.Ip} is quiesced");
         if (endpoint.Port == Ports.Agent)
             return store.Backups.Respond(process, request, writes, isPlaintext: true);
         if (tls?.Handshake(process, endpoint, onCertificate) is { } rejection)
-            throw new HttpRequestException($"TLS: {rejection}");
+            throw new HttpRequestException("the TLS handshake failed", new AuthenticationException(rejection));
         if (endpoint.Port == Ports.AgentControl)
             return store.Backups.Respond(process, request, writes, isPlaintext: false);
         if (request.RequestUri!.AbsolutePath == "/version")

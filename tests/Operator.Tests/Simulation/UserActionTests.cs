@@ -515,10 +515,7 @@ public sealed class UserActionTests
     {
         var spec = Scenario.Spec(1) with
         {
-            Backup = new BackupSpec
-            {
-                Target = new BackupTargetSpec { Volume = new VolumeTargetSpec { ClaimName = "backups" } },
-            },
+            Backup = new BackupSpec { Target = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = "backups" } } },
             PodTemplate = new PodTemplateSpec
             {
                 Spec = new V1PodSpec { Volumes = [new V1Volume { Name = "own", EmptyDir = new() }] },

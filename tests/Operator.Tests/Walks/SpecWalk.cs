@@ -140,7 +140,6 @@ sealed class SpecWalk : IWalk
         Log($"repaired: {fault.Description}");
         externalCertificates.Repair();
         WaitAndVerify();
-        externalCertificates.MarkSettled();
     }
 
     public void Dispose() => simulation.Dispose();
@@ -281,7 +280,10 @@ sealed class SpecWalk : IWalk
                 }
         )
             return;
-        var pods = simulation.Table.List("pods");
+        var pods = simulation
+            .Table.List("pods")
+            .Where(pod => MemberName.FromAgentPodName(Scenario.Cluster, ObjectTable.KeyOf(pod).Name) is null)
+            .ToList();
         var pod = pods[random.Next(pods.Count)];
         var (name, node) = (ObjectTable.KeyOf(pod).Name, SimulatedKubernetes.NodeOf(pod));
         simulation.Safety.RecordDisruption();

@@ -13,7 +13,7 @@ namespace Operator.Tests;
 public sealed class PodTests
 {
     const string WithBackups =
-        "backup: {target: {volume: {claimName: backups}}, unencrypted: true},"
+        "backup: {target: {s3: {bucket: backups}}, unencrypted: true},"
         + " bootstrap: {restore: {from: {volume: {claimName: old}}}}";
 
     [Fact]
@@ -110,9 +110,9 @@ public sealed class PodTests
     [Fact]
     public void A_template_volume_replaces_the_default_volume_instead_of_being_merged_with_it()
     {
-        var pod = Pod("volumes: [{name: backup-scratch, persistentVolumeClaim: {claimName: large}}]", WithBackups);
+        var pod = Pod("volumes: [{name: backup-scratch, emptyDir: {medium: Memory}}]", WithBackups);
         var scratch = Assert.Single(pod.Volumes, volume => volume.Name == "backup-scratch");
-        Assert.Equal((null, "large"), (scratch.EmptyDir, scratch.PersistentVolumeClaim.ClaimName));
+        Assert.Equal((null, "Memory"), (scratch.EmptyDir.SizeLimit, scratch.EmptyDir.Medium));
     }
 
     [Fact]

@@ -7,8 +7,8 @@ using Xunit;
 namespace Operator.Tests;
 
 /// <summary>
-/// Tests a cluster that uses the same PVC as its restore source and its backup target. A pod never starts if two of its
-/// volumes reference the same PVC.
+/// Tests a cluster that uses the same PVC as its restore source and in its pod template. A pod never starts if two of
+/// its volumes reference the same PVC.
 /// </summary>
 public sealed class PvcVolumeTests
 {
@@ -20,7 +20,13 @@ public sealed class PvcVolumeTests
             .Spec(spec =>
                 spec with
                 {
-                    Backup = new BackupSpec { Target = target, Unencrypted = true },
+                    PodTemplate = Yaml.Read<PodTemplateSpec>(
+                        """
+                        spec:
+                          containers: [{name: store, volumeMounts: [{name: files, mountPath: /files}]}]
+                          volumes: [{name: files, persistentVolumeClaim: {claimName: backups}}]
+                        """
+                    ),
                     Bootstrap = new BootstrapSpec { Restore = new RestoreSpec { From = target } },
                 }
             )
@@ -33,7 +39,7 @@ public sealed class PvcVolumeTests
             .Spec.Template.Spec;
         var volume = Assert.Single(pod.Volumes, volume => volume.PersistentVolumeClaim?.ClaimName == "backups");
         Assert.Equal(
-            ["/etc/store/backup/volume", "/etc/store/restore/volume"],
+            ["/etc/store/restore/volume", "/files"],
             pod.Containers.Concat(pod.InitContainers)
                 .SelectMany(container => container.VolumeMounts)
                 .Where(mount => mount.Name == volume.Name)

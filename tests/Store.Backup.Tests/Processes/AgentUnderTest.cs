@@ -16,7 +16,15 @@ sealed class AgentUnderTest : IAsyncDisposable
 
     /// <summary>Starts an agent without choosing its encryption.</summary>
     /// <param name="pod">The value of POD_NAME.</param>
-    public AgentUnderTest(string endpoint, string location, string scratch, IReadOnlyList<string> flags, string? pod)
+    /// <param name="storageLimit">The container's ephemeral-storage limit, in bytes.</param>
+    public AgentUnderTest(
+        string endpoint,
+        string location,
+        string scratch,
+        IReadOnlyList<string> flags,
+        string? pod,
+        string? storageLimit = null
+    )
     {
         Url = $"http://127.0.0.1:{Ports.Allocate()}";
         process = new(
@@ -35,7 +43,7 @@ sealed class AgentUnderTest : IAsyncDisposable
                 ]
             )
             {
-                Environment = { ["POD_NAME"] = pod },
+                Environment = { ["POD_NAME"] = pod, ["EPHEMERAL_STORAGE_LIMIT"] = storageLimit },
             }
         );
     }

@@ -143,8 +143,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "68321cd1fcc8f8cf"
-    storecluster.io/checksum: ecc01933305cc73c
+    storecluster.io/applied-hash: d41e4846dcd8286f
+    storecluster.io/checksum: "9bade70d926f2b54"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -341,6 +341,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: EPHEMERAL_STORAGE_LIMIT
+              valueFrom:
+                resourceFieldRef:
+                  divisor: "1"
+                  resource: limits.ephemeral-storage
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -553,8 +558,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "45c9cfe320f9a1c1"
-    storecluster.io/checksum: fbcd5db32e66ef87
+    storecluster.io/applied-hash: "792722227f2bcff9"
+    storecluster.io/checksum: "1b908d39c7978134"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -751,6 +756,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: EPHEMERAL_STORAGE_LIMIT
+              valueFrom:
+                resourceFieldRef:
+                  divisor: "1"
+                  resource: limits.ephemeral-storage
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:

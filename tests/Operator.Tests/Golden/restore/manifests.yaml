@@ -104,9 +104,9 @@ metadata:
     storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "4ee26fda9a64b7e0"
-    storecluster.io/checksum: "8480452a55714dfb"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: befb657ae55cf222
+    storecluster.io/checksum: dc0c3eb8462beb4c
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,8 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "57fb51f466005b83"
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
+        storecluster.io/template-hash: adb4a90aace9023f
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -258,66 +257,6 @@ spec:
             - mountPath: /etc/store/tls/peer
               name: tls-peer
               readOnly: true
-        - args:
-            - "--location=/etc/store/backup/volume"
-            - "--cluster-name=shop/orders"
-            - "--verification-interval=0s"
-            - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
-            - "--cacert=/etc/store/tls/client/ca.crt"
-            - "--cert=/etc/store/tls/client/tls.crt"
-            - "--key=/etc/store/tls/client/tls.key"
-            - "--scratch-dir=/scratch"
-            - "--scratch-limit=17179869184"
-            - "--listen-metrics-urls=http://0.0.0.0:2385"
-            - "--listen-control-urls=https://0.0.0.0:2386"
-          command:
-            - /app/store
-            - agent
-          env:
-            - name: POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          image: "registry.example/store:1.0"
-          imagePullPolicy: IfNotPresent
-          livenessProbe:
-            failureThreshold: 6
-            httpGet:
-              path: /health
-              port: backup
-              scheme: HTTP
-            initialDelaySeconds: 10
-            periodSeconds: 10
-            timeoutSeconds: 5
-          name: backup-agent
-          ports:
-            - containerPort: 2385
-              name: backup
-              protocol: TCP
-            - containerPort: 2386
-              name: backup-control
-              protocol: TCP
-          resources:
-            limits:
-              memory: "1Gi"
-            requests:
-              cpu: "125m"
-              memory: "64Mi"
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-                - ALL
-            readOnlyRootFilesystem: true
-          terminationMessagePolicy: FallbackToLogsOnError
-          volumeMounts:
-            - mountPath: /scratch
-              name: backup-scratch
-            - mountPath: /etc/store/backup/volume
-              name: backup-volume
-            - mountPath: /etc/store/tls/client
-              name: tls-client
-              readOnly: true
       enableServiceLinks: false
       initContainers:
         - args:
@@ -380,12 +319,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir:
-            sizeLimit: "34359738368"
-          name: backup-scratch
-        - name: backup-volume
-          persistentVolumeClaim:
-            claimName: backups
         - name: tls-client
           secret:
             defaultMode: 288
@@ -457,9 +390,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: adf3934877842e9c
-    storecluster.io/checksum: cdb594746ce52ac4
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: d5f66bc24bbd92c2
+    storecluster.io/checksum: c23c5bcec3bc7863
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -486,8 +419,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "57fb51f466005b83"
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
+        storecluster.io/template-hash: adb4a90aace9023f
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -611,6 +543,117 @@ spec:
             - mountPath: /etc/store/tls/peer
               name: tls-peer
               readOnly: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 1654
+        runAsNonRoot: true
+        runAsUser: 1654
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 60
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              storecluster.io/cluster: orders
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+      volumes:
+        - name: tls-client
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-peer-tls
+  updateStrategy:
+    type: OnDelete
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        annotations:
+          storecluster.io/cluster-token: token
+        labels:
+          app.kubernetes.io/managed-by: store-operator
+          storecluster.io/cluster: orders
+          storecluster.io/member: orders-2
+        name: data
+      spec:
+        accessModes:
+          - ReadWriteOnce
+        resources:
+          requests:
+            storage: "8Gi"
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  annotations:
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes storecluster.io/agent-of storecluster.io/agent-of-member storecluster.io/cluster
+    storecluster.io/applied-hash: a81208296ee43aa8
+    storecluster.io/checksum: c8d75e4b9486e5b7
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-1-backup
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+spec:
+  podManagementPolicy: Parallel
+  replicas: 1
+  revisionHistoryLimit: 2
+  selector:
+    matchLabels:
+      storecluster.io/agent-of-member: orders-1
+  serviceName: orders-peers
+  template:
+    metadata:
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
+      labels:
+        app.kubernetes.io/name: store-backup-agent
+        app.kubernetes.io/instance: orders
+        app.kubernetes.io/managed-by: store-operator
+        storecluster.io/agent-of: orders
+        storecluster.io/agent-of-member: orders-1
+    spec:
+      affinity:
+        podAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    storecluster.io/member: orders-1
+                topologyKey: kubernetes.io/hostname
+              weight: 100
+      automountServiceAccountToken: false
+      containers:
         - args:
             - "--location=/etc/store/backup/volume"
             - "--cluster-name=shop/orders"
@@ -628,9 +671,12 @@ spec:
             - agent
           env:
             - name: POD_NAME
+              value: orders-1-0
+            - name: EPHEMERAL_STORAGE_LIMIT
               valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
+                resourceFieldRef:
+                  divisor: "1"
+                  resource: limits.ephemeral-storage
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -680,14 +726,7 @@ spec:
         runAsUser: 1654
         seccompProfile:
           type: RuntimeDefault
-      terminationGracePeriodSeconds: 60
-      topologySpreadConstraints:
-        - labelSelector:
-            matchLabels:
-              storecluster.io/cluster: orders
-          maxSkew: 1
-          topologyKey: topology.kubernetes.io/zone
-          whenUnsatisfiable: ScheduleAnyway
+      terminationGracePeriodSeconds: 10
       volumes:
         - emptyDir:
             sizeLimit: "34359738368"
@@ -705,37 +744,9 @@ spec:
                 path: tls.key
               - key: ca.crt
                 path: ca.crt
-            secretName: orders-2-server-tls
-        - name: tls-peer
-          secret:
-            defaultMode: 288
-            items:
-              - key: tls.crt
-                path: tls.crt
-              - key: tls.key
-                path: tls.key
-              - key: ca.crt
-                path: ca.crt
-            secretName: orders-2-peer-tls
+            secretName: orders-1-server-tls
   updateStrategy:
     type: OnDelete
-  volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        annotations:
-          storecluster.io/cluster-token: token
-        labels:
-          app.kubernetes.io/managed-by: store-operator
-          storecluster.io/cluster: orders
-          storecluster.io/member: orders-2
-        name: data
-      spec:
-        accessModes:
-          - ReadWriteOnce
-        resources:
-          requests:
-            storage: "8Gi"
 ---
 apiVersion: v1
 data:

@@ -142,9 +142,9 @@ metadata:
     storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "68f845470e0d37e5"
-    storecluster.io/checksum: da040e973abbe068
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: "9f36bb123d47997d"
+    storecluster.io/checksum: f6d8ab6ab05ec33d
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -171,8 +171,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "94e00141ccea3371"
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
+        storecluster.io/template-hash: "92045b532726ae23"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -322,71 +321,6 @@ spec:
             - mountPath: /etc/store/etcd
               name: etcd-credentials
               readOnly: true
-        - args:
-            - "--location=/etc/store/backup/volume"
-            - "--cluster-name=shop/orders"
-            - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
-            - "--cacert=/etc/store/tls/client/ca.crt"
-            - "--cert=/etc/store/tls/client/tls.crt"
-            - "--key=/etc/store/tls/client/tls.key"
-            - "--user=root"
-            - "--password-file=/etc/store/backup-login/setup-password"
-            - "--scratch-dir=/scratch"
-            - "--scratch-limit=17179869184"
-            - "--listen-metrics-urls=http://0.0.0.0:2385"
-            - "--listen-control-urls=https://0.0.0.0:2386"
-          command:
-            - /app/store
-            - agent
-          env:
-            - name: POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          image: "registry.example/store:1.0"
-          imagePullPolicy: IfNotPresent
-          livenessProbe:
-            failureThreshold: 6
-            httpGet:
-              path: /health
-              port: backup
-              scheme: HTTP
-            initialDelaySeconds: 10
-            periodSeconds: 10
-            timeoutSeconds: 5
-          name: backup-agent
-          ports:
-            - containerPort: 2385
-              name: backup
-              protocol: TCP
-            - containerPort: 2386
-              name: backup-control
-              protocol: TCP
-          resources:
-            limits:
-              cpu: "250m"
-              memory: "512Mi"
-            requests:
-              cpu: "10m"
-              memory: "64Mi"
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-                - ALL
-            readOnlyRootFilesystem: true
-          terminationMessagePolicy: FallbackToLogsOnError
-          volumeMounts:
-            - mountPath: /scratch
-              name: backup-scratch
-            - mountPath: /etc/store/backup/volume
-              name: backup-volume
-            - mountPath: /etc/store/backup-login
-              name: backup-login
-              readOnly: true
-            - mountPath: /etc/store/tls/client
-              name: tls-client
-              readOnly: true
       enableServiceLinks: false
       securityContext:
         fsGroup: 1654
@@ -405,20 +339,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir:
-            sizeLimit: "34359738368"
-          name: backup-scratch
-        - name: backup-volume
-          persistentVolumeClaim:
-            claimName: backups
-        - name: backup-login
-          secret:
-            defaultMode: 288
-            items:
-              - key: setup-password
-                path: setup-password
-            optional: true
-            secretName: orders-operator-login
         - name: etcd-credentials
           secret:
             defaultMode: 288
@@ -482,9 +402,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "6bedb43fd00fe05a"
-    storecluster.io/checksum: "68daaf1ca503cfd8"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: "6d75a9d37d9b04a6"
+    storecluster.io/checksum: "451e5fa454ec9545"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -511,8 +431,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "94e00141ccea3371"
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
+        storecluster.io/template-hash: "92045b532726ae23"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -662,71 +581,6 @@ spec:
             - mountPath: /etc/store/etcd
               name: etcd-credentials
               readOnly: true
-        - args:
-            - "--location=/etc/store/backup/volume"
-            - "--cluster-name=shop/orders"
-            - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
-            - "--cacert=/etc/store/tls/client/ca.crt"
-            - "--cert=/etc/store/tls/client/tls.crt"
-            - "--key=/etc/store/tls/client/tls.key"
-            - "--user=root"
-            - "--password-file=/etc/store/backup-login/setup-password"
-            - "--scratch-dir=/scratch"
-            - "--scratch-limit=17179869184"
-            - "--listen-metrics-urls=http://0.0.0.0:2385"
-            - "--listen-control-urls=https://0.0.0.0:2386"
-          command:
-            - /app/store
-            - agent
-          env:
-            - name: POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-          image: "registry.example/store:1.0"
-          imagePullPolicy: IfNotPresent
-          livenessProbe:
-            failureThreshold: 6
-            httpGet:
-              path: /health
-              port: backup
-              scheme: HTTP
-            initialDelaySeconds: 10
-            periodSeconds: 10
-            timeoutSeconds: 5
-          name: backup-agent
-          ports:
-            - containerPort: 2385
-              name: backup
-              protocol: TCP
-            - containerPort: 2386
-              name: backup-control
-              protocol: TCP
-          resources:
-            limits:
-              cpu: "250m"
-              memory: "512Mi"
-            requests:
-              cpu: "10m"
-              memory: "64Mi"
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-                - ALL
-            readOnlyRootFilesystem: true
-          terminationMessagePolicy: FallbackToLogsOnError
-          volumeMounts:
-            - mountPath: /scratch
-              name: backup-scratch
-            - mountPath: /etc/store/backup/volume
-              name: backup-volume
-            - mountPath: /etc/store/backup-login
-              name: backup-login
-              readOnly: true
-            - mountPath: /etc/store/tls/client
-              name: tls-client
-              readOnly: true
       enableServiceLinks: false
       securityContext:
         fsGroup: 1654
@@ -745,20 +599,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir:
-            sizeLimit: "34359738368"
-          name: backup-scratch
-        - name: backup-volume
-          persistentVolumeClaim:
-            claimName: backups
-        - name: backup-login
-          secret:
-            defaultMode: 288
-            items:
-              - key: setup-password
-                path: setup-password
-            optional: true
-            secretName: orders-operator-login
         - name: etcd-credentials
           secret:
             defaultMode: 288
@@ -814,6 +654,164 @@ spec:
         resources:
           requests:
             storage: "8Gi"
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  annotations:
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes storecluster.io/agent-of storecluster.io/agent-of-member storecluster.io/cluster
+    storecluster.io/applied-hash: "563762880395e953"
+    storecluster.io/checksum: aebd4485229f3138
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-1-backup
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+spec:
+  podManagementPolicy: Parallel
+  replicas: 1
+  revisionHistoryLimit: 2
+  selector:
+    matchLabels:
+      storecluster.io/agent-of-member: orders-1
+  serviceName: orders-peers
+  template:
+    metadata:
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
+      labels:
+        app.kubernetes.io/name: store-backup-agent
+        app.kubernetes.io/instance: orders
+        app.kubernetes.io/managed-by: store-operator
+        storecluster.io/agent-of: orders
+        storecluster.io/agent-of-member: orders-1
+    spec:
+      affinity:
+        podAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    storecluster.io/member: orders-1
+                topologyKey: kubernetes.io/hostname
+              weight: 100
+      automountServiceAccountToken: false
+      containers:
+        - args:
+            - "--location=/etc/store/backup/volume"
+            - "--cluster-name=shop/orders"
+            - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--cacert=/etc/store/tls/client/ca.crt"
+            - "--cert=/etc/store/tls/client/tls.crt"
+            - "--key=/etc/store/tls/client/tls.key"
+            - "--user=root"
+            - "--password-file=/etc/store/backup-login/setup-password"
+            - "--scratch-dir=/scratch"
+            - "--scratch-limit=17179869184"
+            - "--listen-metrics-urls=http://0.0.0.0:2385"
+            - "--listen-control-urls=https://0.0.0.0:2386"
+          command:
+            - /app/store
+            - agent
+          env:
+            - name: POD_NAME
+              value: orders-1-0
+            - name: EPHEMERAL_STORAGE_LIMIT
+              valueFrom:
+                resourceFieldRef:
+                  divisor: "1"
+                  resource: limits.ephemeral-storage
+          image: "registry.example/store:1.0"
+          imagePullPolicy: IfNotPresent
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /health
+              port: backup
+              scheme: HTTP
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+          name: backup-agent
+          ports:
+            - containerPort: 2385
+              name: backup
+              protocol: TCP
+            - containerPort: 2386
+              name: backup-control
+              protocol: TCP
+          resources:
+            limits:
+              cpu: "250m"
+              memory: "512Mi"
+            requests:
+              cpu: "10m"
+              memory: "64Mi"
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - mountPath: /scratch
+              name: backup-scratch
+            - mountPath: /etc/store/backup/volume
+              name: backup-volume
+            - mountPath: /etc/store/backup-login
+              name: backup-login
+              readOnly: true
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 1654
+        runAsNonRoot: true
+        runAsUser: 1654
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 10
+      volumes:
+        - emptyDir:
+            sizeLimit: "34359738368"
+          name: backup-scratch
+        - name: backup-volume
+          persistentVolumeClaim:
+            claimName: backups
+        - name: backup-login
+          secret:
+            defaultMode: 288
+            items:
+              - key: setup-password
+                path: setup-password
+            optional: true
+            secretName: orders-operator-login
+        - name: tls-client
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-1-server-tls
+  updateStrategy:
+    type: OnDelete
 ---
 apiVersion: v1
 data:
