@@ -21,8 +21,7 @@ public static class MemberTransport
             ConnectCallback = (context, cancellationToken) => ConnectAsync(options, context, cancellationToken),
             KeepAlivePingDelay = KeepAlive(options.KeepAliveTime),
             KeepAlivePingTimeout = KeepAlive(options.KeepAliveTimeout),
-            // Docker sets HTTP_PROXY in containers. .NET would use the proxy even for a member at 127.0.0.1, and
-            // proxies do not forward plaintext gRPC.
+            // Proxy variables are usually meant for the Internet, and proxies do not forward plaintext gRPC.
             UseProxy = false,
             // A compromised member could redirect its client to addresses that the attacker cannot reach directly.
             AllowAutoRedirect = false,

@@ -7,12 +7,14 @@ using Store.Config;
 using Store.Protocol;
 using Store.Startup;
 using Store.Telemetry.Logging;
+using Store.Tls;
 
 return await UnhandledErrors.RunAsync(() => RunAsync(args));
 
 static async Task<int> RunAsync(string[] args)
 {
     FileModes.RestrictToOwner();
+    HttpClient.DefaultProxy = ProxyRules.Read(Environment.GetEnvironmentVariable);
 
     // .NET cannot use certificates without a home directory, which a dynamic user of systemd may lack.
     if (Environment.GetEnvironmentVariable("HOME") is null or "")

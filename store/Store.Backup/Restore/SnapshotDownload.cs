@@ -77,7 +77,8 @@ public sealed class SnapshotDownload(string path, Action<long> onSizeKnown)
             var (failure, message) = e is OperationCanceledException { InnerException: not TimeoutException }
                 ? (BackupFailure.Unreachable, $"the server sent no data for {IdleTimeout.TotalSeconds} s")
                 : connections.FailureOf(e)!.Value;
-            throw new BackupException(failure, $"{name}: {message}", e);
+            var hint = failure == BackupFailure.Unreachable ? options.ProxyHint(url, HttpClient.DefaultProxy) : "";
+            throw new BackupException(failure, $"{name}: {message}{hint}", e);
         }
     }
 

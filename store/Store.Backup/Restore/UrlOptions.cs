@@ -21,16 +21,22 @@ public sealed record UrlOptions(string? AuthorizationFile, string? CAFile, bool 
     internal ServerConnector CreateConnector(Uri url) =>
         new(url, CAFile, "specify its CA with --http-cacert (snapshot.caSecretRef on Kubernetes)");
 
-    internal SocketsHttpHandler CreateHandler(ServerConnector connector)
+    internal HttpMessageHandler CreateHandler(ServerConnector connector)
     {
-        var handler = connector.CreateHandler(TimeSpan.FromSeconds(10));
+        var connectTimeout = TimeSpan.FromSeconds(10);
         if (!PublicHostsOnly)
-            return handler;
+            return connector.CreateHandler(connectTimeout);
         // A proxy would resolve the host name itself and bypass the address check.
-        handler.UseProxy = false;
+        var handler = connector.CreateDirectHandler(connectTimeout);
         handler.ConnectCallback = ConnectAsync;
         return handler;
     }
+
+    /// <summary>Returns a message suffix if the proxy that the environment specifies for a URL is not used.</summary>
+    internal string ProxyHint(Uri url, IWebProxy proxies) =>
+        PublicHostsOnly && !proxies.IsBypassed(url) && proxies.GetProxy(url) is { } proxy
+            ? $"; to use the proxy {proxy.Authority}, allow the URL with the operator's --allowed-snapshot-urls flag"
+            : "";
 
     internal HttpRequestMessage CreateRequest(Uri url)
     {

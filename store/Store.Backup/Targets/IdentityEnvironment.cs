@@ -20,9 +20,9 @@ sealed record IdentityEnvironment(
     /// </param>
     public HttpClient CreateClient(ServerConnector connector, TimeSpan requestTimeout, bool useProxy)
     {
-        var sockets = connector.CreateHandler(requestTimeout / 6);
-        sockets.UseProxy = useProxy;
-        return new(new BoundedResponseHandler(Route(sockets), allowAwsRedirects: false))
+        var timeout = requestTimeout / 6;
+        var handler = useProxy ? connector.CreateHandler(timeout) : connector.CreateDirectHandler(timeout);
+        return new(new BoundedResponseHandler(Route(handler), allowAwsRedirects: false))
         {
             Timeout = Timeout.InfiniteTimeSpan,
         };

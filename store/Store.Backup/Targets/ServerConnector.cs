@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Store.Client;
+using Store.Tls;
 
 namespace Store.Backup.Targets;
 
@@ -22,14 +23,24 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
     public string SchemeHint(string scheme) =>
         endpoint is null || endpoint.Scheme == scheme ? "" : $"; check whether the endpoint should use {scheme}://";
 
-    /// <summary>Creates an HTTP handler.</summary>
+    /// <summary>Creates an HTTP handler that follows the proxy variables, and names the proxy if that fails.</summary>
+    /// <inheritdoc cref="CreateDirectHandler"/>
+    public HttpMessageHandler CreateHandler(TimeSpan connectTimeout)
+    {
+        var sockets = CreateDirectHandler(connectTimeout);
+        sockets.UseProxy = true;
+        return new ProxyErrorHandler(HttpClient.DefaultProxy) { InnerHandler = sockets };
+    }
+
+    /// <summary>Creates an HTTP handler that uses no proxy.</summary>
     /// <param name="connectTimeout">
     /// The connect timeout. It should be much shorter than the request timeout, so that an unresponsive address is
     /// retried early.
     /// </param>
-    public SocketsHttpHandler CreateHandler(TimeSpan connectTimeout) =>
+    public SocketsHttpHandler CreateDirectHandler(TimeSpan connectTimeout) =>
         new()
         {
+            UseProxy = false,
             AllowAutoRedirect = false,
             ConnectTimeout = connectTimeout,
             PooledConnectionLifetime = TimeSpan.FromMinutes(10),

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using k8s;
 using Store.Kubernetes.Objects;
 using Store.Protocol;
+using Store.Tls;
 
 namespace Store.Kubernetes.Api;
 
@@ -24,7 +25,7 @@ public sealed class ApiServer : IDisposable
     ApiServer(KubernetesClientConfiguration configuration)
     {
         this.configuration = configuration;
-        client = new(configuration);
+        client = new(configuration, new ProxyErrorHandler(HttpClient.DefaultProxy));
     }
 
     /// <summary>The server's URL and the context's name, for messages.</summary>

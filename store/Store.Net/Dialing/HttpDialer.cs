@@ -93,17 +93,17 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
         // With these options, peer client certificates are not expected to contain the member's host name.
         return certificates.Options is { SkipClientSanVerification: true } or { DialCertFile.Length: > 0 }
             || UnixSockets.IsUnix(url)
-            || (Uri.CheckHostName(url.IdnHost) != UriHostNameType.Unknown && certificate.MatchesHostname(url.IdnHost));
+            || CertificateHosts.Match(certificate, url.IdnHost);
     }
 
     SocketsHttpHandler CreateHandler(Uri url, Action<string> reject)
     {
-        var proxy = Proxies.For(url);
+        var isProxied = !Proxies.IsBypassed(url);
         return new()
         {
             SslOptions = OptionsFor(url, reject),
-            UseProxy = proxy is not null,
-            Proxy = proxy,
+            UseProxy = isProxied,
+            Proxy = Proxies,
             UseCookies = false,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
@@ -137,16 +137,22 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
             );
         if (failure.InnerException is AuthenticationException)
             return $"TLS handshake with {url.Authority}: {LogRejectedByPeer(url, cause)}";
-        return Proxies.For(url) is { Address: { } proxy }
-            ? $"cannot connect through the proxy {proxy.Authority}: {cause.TrimEnd('.')}; allow CONNECT to"
-                + $" {url.Authority} on the proxy, or add the member to NO_PROXY"
+        return Proxies.GetProxy(url) is { } proxy
+            ? ProxyErrorHandler.Describe(proxy, url, failure.StatusCode, cause)
             : cause;
     }
 
     SslClientAuthenticationOptions OptionsFor(Uri url, Action<string> reject)
     {
         if (certificates is null)
-            return new() { AllowTlsResume = false };
+            return TlsClient.Options(certificate: null, trusted: null, server =>
+            {
+                if (!server.IsValid)
+                    reject(
+                        server.MatchesHost ? server.Chain.Reason : $"the certificate is not valid for {server.Host}"
+                    );
+                return server.IsValid;
+            });
         var material = certificates.Current;
         var options = TlsClient.Options(
             material.Client,
@@ -159,7 +165,6 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
                 return false;
             }
         );
-        options.CertificateChainPolicy ??= ChainValidator.Policy(trusted: null, ChainValidator.ServerAuth);
         options.EnabledSslProtocols = certificates.Options.Protocols;
         options.CipherSuitesPolicy = certificates.Suites;
         return options;

@@ -8,6 +8,7 @@ using Store.Net.Certificates;
 using Store.Net.Dialing;
 using Store.Net.Listeners;
 using Store.Protocol;
+using Store.Tls;
 
 namespace Store.Startup;
 

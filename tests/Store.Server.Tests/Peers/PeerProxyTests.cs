@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Store.Net.Dialing;
 using Store.Node.Peers;
 using Store.Protocol.Etcdserverpb;
+using Store.Tls;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 
@@ -61,7 +62,7 @@ public sealed class PeerProxyTests : IDisposable
         await using var connection = stream;
         Assert.Equal(HandshakeResult.Accepted, response.Result);
         var denied = await Assert.ThrowsAsync<IOException>(() => DialAsync($"127.0.0.1:{port}"));
-        Assert.Contains("allow CONNECT", denied.Message, StringComparison.Ordinal);
+        Assert.Contains("user and password in the URL in HTTP_PROXY", denied.Message, StringComparison.Ordinal);
 
         Task<DialResult> DialAsync(string variable)
         {
@@ -74,32 +75,6 @@ public sealed class PeerProxyTests : IDisposable
                 Cancellation
             );
         }
-    }
-
-    [Theory]
-    [InlineData("http://10.1.2.3:2380", "", true)]
-    [InlineData("https://10.1.2.3:2380", "", false)]
-    [InlineData("http://127.0.0.2:2380", "", false)]
-    [InlineData("http://localhost:2380", "", false)]
-    [InlineData("http://10.1.2.3:2380", "*", false)]
-    [InlineData("http://10.1.2.3:2380", "a.example, 10.0.0.0/8", false)]
-    [InlineData("http://10.1.2.3:2380", "10.1.2.3", false)]
-    [InlineData("http://10.1.2.3:2380", "10.1.2.3:2379,10.2.0.0/16", true)]
-    [InlineData("http://[2001:db8::1]:2380", "2001:db8::/32", false)]
-    [InlineData("http://m1.peers.svc:2380", "svc", false)]
-    [InlineData("http://m1.peers.svc:2380", "*.PEERS.svc:2380", false)]
-    [InlineData("http://peers.svc:2380", ".peers.svc,eers.svc", true)]
-    public void NO_PROXY_has_the_same_semantics_as_in_etcd(string url, string noProxy, bool isProxied)
-    {
-        var proxies = ProxyRules.Read(name =>
-            name switch
-            {
-                "HTTP_PROXY" => "proxy.example:3128",
-                "NO_PROXY" => noProxy,
-                _ => null,
-            }
-        );
-        Assert.Equal(isProxied, proxies.For(new(url)) is not null);
     }
 
     async Task<LoopbackCluster> StartBehindNginxAsync(string settings)
