@@ -9,6 +9,7 @@ using k8s.Authentication;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
+using Store.Tls;
 
 namespace Operator.Controller.KubernetesApi;
 
@@ -39,7 +40,12 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
 
     public static KubeApi Connect(KubernetesClientConfiguration configuration)
     {
-        var kubernetes = new Kubernetes(configuration, new RestClientMetrics());
+        var kubernetes = new Kubernetes(
+            configuration,
+            new RetryAfterHandler(TimeProvider.System),
+            new RestClientMetrics(),
+            new ProxyErrorHandler(HttpClient.DefaultProxy)
+        );
         return new KubeApi(kubernetes.HttpClient, kubernetes.BaseUri, kubernetes.Credentials);
     }
 

@@ -23,6 +23,9 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
     public static readonly TimeSpan RenewDeadline = TimeSpan.FromSeconds(10);
     public static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(2);
 
+    /// <summary>As in client-go, a request that hangs leaves time for another attempt before the deadline.</summary>
+    static readonly TimeSpan AttemptTimeout = RenewDeadline / 2;
+
     string? observedVersion;
     long observedAt;
     V1Lease? lease;
@@ -76,11 +79,11 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
 
     async Task RenewAsync(LeadershipGuard guard, CancellationToken cancellation)
     {
+        using var period = new PeriodicTimer(RetryPeriod, time);
         try
         {
-            while (true)
+            while (await period.WaitForNextTickAsync(cancellation))
             {
-                await Task.Delay(RetryPeriod, time, cancellation);
                 var started = time.GetTimestamp();
                 if (await TryAsync(TryRenewAsync, cancellation))
                     guard.Extend(started, RenewDeadline);
@@ -94,9 +97,16 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
 
     async Task<bool> TryAsync(Func<CancellationToken, Task<bool>> attempt, CancellationToken cancellation)
     {
+        using var timeout = new CancellationTokenSource(AttemptTimeout, time);
+        using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
-            return await attempt(cancellation);
+            return await attempt(limited.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            LogLeaseFailed($"the API server did not accept the request within {AttemptTimeout.TotalSeconds:0} s");
+            return false;
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {

@@ -67,6 +67,22 @@ public sealed class LeaderElectorTests
     }
 
     [Fact]
+    public async Task A_renewal_that_hangs_is_repeated_before_the_deadline()
+    {
+        using var stop = new CancellationTokenSource();
+        var (running, guard) = await LeadAsync("one", stop.Token);
+        var lease = server.Lease;
+        server.Hanging = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        time.Advance(LeaderElector.RetryPeriod);
+        await server.Hanging.Task;
+        time.Advance(LeaderElector.RenewDeadline / 2);
+        await Wait.UntilAsync(() => server.Lease != lease);
+        Assert.True(guard.IsHeld);
+        await stop.CancelAsync();
+        Assert.False(await running);
+    }
+
+    [Fact]
     public async Task A_paused_leader_has_lost_leadership_when_it_resumes()
     {
         var (running, guard) = await LeadAsync("one", TestContext.Current.CancellationToken);
@@ -134,6 +150,9 @@ public sealed class LeaderElectorTests
         public bool Down { get; set; }
         public string? DownFor { get; set; }
 
+        /// <summary>If set, the next request completes this source and gets no response.</summary>
+        public TaskCompletionSource? Hanging { get; set; }
+
         public KubeApi ApiFor(string identity) =>
             new(new HttpClient(new Handler(this, identity)), new Uri("http://server/"), credentials: null);
 
@@ -167,6 +186,8 @@ public sealed class LeaderElectorTests
             {
                 if (server.Down || server.DownFor == identity)
                     throw new HttpRequestException("connection refused");
+                if (server.Hanging?.TrySetResult() == true)
+                    await Task.Delay(Timeout.Infinite, cancellationToken);
                 return server.Respond(
                     request.Method,
                     request.Content is null ? null : await request.Content.ReadAsStringAsync(cancellationToken)
