@@ -35,7 +35,7 @@ public static class PodQuota
                 + $" reduce spec.resources"
         ).FirstOrDefault();
 
-    static bool Applies(V1ResourceQuota quota, V1PodSpec pod, IReadOnlyList<V1LimitRange> ranges)
+    internal static bool Applies(V1ResourceQuota quota, V1PodSpec pod, IReadOnlyList<V1LimitRange> ranges)
     {
         bool IsBestEffort() => Usage(pod, "cpu", ranges) + Usage(pod, "memory", ranges) == 0;
         bool Matches(V1ScopedResourceSelectorRequirement scope) =>
@@ -70,7 +70,7 @@ public static class PodQuota
     /// <summary>Returns a pod's usage of one quota entry.</summary>
     /// <param name="key">The quota entry, such as pods, cpu, requests.cpu or limits.memory.</param>
     /// <param name="ranges">The LimitRanges that provide defaults for values that containers omit.</param>
-    static decimal Usage(V1PodSpec pod, string key, IReadOnlyList<V1LimitRange> ranges)
+    internal static decimal Usage(V1PodSpec pod, string key, IReadOnlyList<V1LimitRange> ranges)
     {
         if (key is "pods" or "count/pods")
             return 1;
@@ -99,6 +99,6 @@ public static class PodQuota
         return total + (Quantity.Amount(pod.Overhead, resource) ?? 0);
     }
 
-    static string Text(decimal amount) =>
+    internal static string Text(decimal amount) =>
         amount >= 1 << 20 ? $"{amount / (1 << 20):0.##}Mi" : amount.ToString("0.###", CultureInfo.InvariantCulture);
 }
