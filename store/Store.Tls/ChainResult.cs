@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Store.Tls;
 
-/// <summary>The most severe error found in a certificate chain.</summary>
+/// <summary>The kind of error in a certificate chain.</summary>
 public enum ChainError
 {
     None,

@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -12,9 +13,6 @@ namespace Store.Tls;
 /// <param name="Source">Where the contents came from, such as a flag and a path, for use in error messages.</param>
 public sealed record PemFile(string Source, byte[] Contents)
 {
-    /// <summary>The OID of Ed25519. .NET cannot load certificates with Ed25519 keys.</summary>
-    const string Ed25519 = "1.3.101.112";
-
     /// <summary>Reads the file that a flag specifies. Returns <c>null</c> if the path is empty.</summary>
     public static PemFile? Read(string flag, string path) => path.Length == 0 ? null : ReadAs($"{flag} {path}", path);
 
@@ -29,7 +27,8 @@ public sealed record PemFile(string Source, byte[] Contents)
     public static List<(string Label, byte[] Data)> ParseBlocks(byte[] file)
     {
         var blocks = new List<(string, byte[])>();
-        ReadOnlySpan<char> text = Encoding.UTF8.GetString(file);
+        // A byte order mark would hide the block that follows it, also in a concatenation of files.
+        ReadOnlySpan<char> text = Encoding.UTF8.GetString(file).Replace('\uFEFF', '\n');
         while (PemEncoding.TryFind(text, out var fields))
         {
             blocks.Add((text[fields.Label].ToString(), Convert.FromBase64String(text[fields.Base64Data].ToString())));
@@ -51,7 +50,7 @@ public sealed record PemFile(string Source, byte[] Contents)
         {
             return parse(Contents);
         }
-        catch (Exception exception) when (exception is FormatException or CryptographicException)
+        catch (Exception exception) when (exception is FormatException or CryptographicException or AsnContentException)
         {
             throw new PemException($"{Source}: {exception.Message}");
         }
@@ -66,8 +65,12 @@ public sealed record PemFile(string Source, byte[] Contents)
     public SslStreamCertificateContext WithKey(PemFile keyFile)
     {
         var chain = Certificates();
+        if (Parse(_ => PresentedChain.FindProblem(chain)) is { } problem)
+            throw new PemException($"{Source}: {problem}");
         var leaf = AddKey(chain[0], keyFile);
-        return Parse(_ => SslStreamCertificateContext.Create(leaf, [.. chain.Skip(1)], offline: true));
+        // A root is never sent, and would take the place of its cross-signed version in the chain.
+        var intermediates = Parse(_ => chain.Skip(1).Where(ca => !PresentedChain.IsRoot(ca)).ToArray());
+        return Parse(_ => SslStreamCertificateContext.Create(leaf, [.. intermediates], offline: true));
     }
 
     /// <summary>Returns the first certificate, for inspecting it or signing with it. The caller disposes it.</summary>
@@ -88,7 +91,7 @@ public sealed record PemFile(string Source, byte[] Contents)
 
     X509Certificate2 AddKey(X509Certificate2 certificate, PemFile keyFile)
     {
-        if (certificate.GetKeyAlgorithm() == Ed25519)
+        if (certificate.GetKeyAlgorithm() == CertificateKey.Ed25519)
             throw new PemException(
                 $"{Source}: Ed25519 keys are not supported; use a certificate with an ECDSA or RSA key"
             );
@@ -121,20 +124,43 @@ public sealed record PemFile(string Source, byte[] Contents)
     }
 
     static X509Certificate2Collection ParseCertificates(byte[] file) =>
-        ParseBlocks(file).FindAll(block => block.Label == "CERTIFICATE") is { Count: > 0 } blocks
+        ParseBlocks(file).FindAll(block => block.Label is "CERTIFICATE" or "X509 CERTIFICATE") is { Count: > 0 } blocks
             ? [.. blocks.Select(block => X509CertificateLoader.LoadCertificate(block.Data))]
             : throw new FormatException("no PEM-encoded certificate found");
 
+    /// <summary>Returns the first private key. As in etcd, its content decides the format, not its label.</summary>
     static string ParseKey(byte[] file)
     {
-        var blocks = ParseBlocks(file);
-        foreach (var (label, data) in blocks)
-            if (label is "PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY")
-                return PemEncoding.WriteString(label, data);
-        throw new FormatException(
-            blocks.Any(block => block.Label == "ENCRYPTED PRIVATE KEY")
-                ? "encrypted private keys are not supported; provide the key without a passphrase"
-                : "no PEM-encoded private key found"
-        );
+        const string Encrypted = "encrypted private keys are not supported; provide the key without a passphrase";
+        if (file.AsSpan().IndexOf("Proc-Type: 4,ENCRYPTED"u8) >= 0)
+            throw new FormatException(Encrypted);
+        var (label, key) = ParseBlocks(file)
+            .Find(block => block.Label.EndsWith("PRIVATE KEY", StringComparison.Ordinal));
+        return label switch
+        {
+            null => throw new FormatException("no PEM-encoded private key found"),
+            "ENCRYPTED PRIVATE KEY" => throw new FormatException(Encrypted),
+            _ => PemEncoding.WriteString(LabelOf(key), key),
+        };
+    }
+
+    /// <summary>Distinguishes PKCS #1, SEC 1 and PKCS #8 by the field that follows the version.</summary>
+    static string LabelOf(byte[] key)
+    {
+        try
+        {
+            var fields = new AsnReader(key, AsnEncodingRules.BER).ReadSequence();
+            fields.ReadInteger();
+            return (UniversalTagNumber)fields.PeekTag().TagValue switch
+            {
+                UniversalTagNumber.Integer => "RSA PRIVATE KEY",
+                UniversalTagNumber.OctetString => "EC PRIVATE KEY",
+                _ => "PRIVATE KEY",
+            };
+        }
+        catch (AsnContentException)
+        {
+            throw new FormatException("the private key is not in the PKCS #1, PKCS #8 or SEC 1 format");
+        }
     }
 }

@@ -45,35 +45,24 @@ public static class TlsClient
             AllowTlsResume = false,
             ClientCertificateContext = certificate,
             // The empty trust store keeps SslStream from loading the system's CAs and from downloading issuers.
-            CertificateChainPolicy = trusted is null ? null : ChainValidator.Policy([]),
-            RemoteCertificateValidationCallback = (stream, presented, chain, errors) =>
+            CertificateChainPolicy = ChainValidator.Policy([]),
+            RemoteCertificateValidationCallback = (stream, presented, chain, _) =>
                 presented is X509Certificate2 server
                 && chain is not null
-                && accept(
-                    new(
-                        server,
-                        (stream as SslStream)?.TargetHostName ?? "",
-                        MatchesHost: !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch),
-                        trusted is null
-                            ? ValidateWithSystemCAs(chain, errors)
-                            : ChainValidator.Validate(server, chain, trusted(), ChainValidator.ServerAuth),
-                        (chain.ChainElements.LastOrDefault()?.Certificate ?? server).Issuer
-                    )
-                ),
+                && accept(Inspect(server, chain, (stream as SslStream)?.TargetHostName ?? "", trusted?.Invoke())),
         };
 
-    /// <summary>
-    /// Validates a chain against the system trust store. SslStream has already validated the chain, so a rejection by
-    /// SslStream is final.
-    /// </summary>
-    static ChainResult ValidateWithSystemCAs(X509Chain chain, SslPolicyErrors errors) =>
-        ChainValidator.Validate(chain, trusted: null) switch
-        {
-            { IsTrusted: true } when errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) => new(
-                ChainError.Other,
-                "the certificate chain is invalid",
-                []
-            ),
-            var result => result,
-        };
+    static ServerCertificate Inspect(
+        X509Certificate2 server,
+        X509Chain chain,
+        string host,
+        X509Certificate2Collection? trusted
+    ) =>
+        new(
+            server,
+            host,
+            CertificateHosts.Match(server, host),
+            ChainValidator.Validate(server, chain, trusted, ChainValidator.ServerAuth),
+            (chain.ChainElements.LastOrDefault()?.Certificate ?? server).Issuer
+        );
 }

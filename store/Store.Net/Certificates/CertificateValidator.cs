@@ -40,9 +40,7 @@ static class CertificateValidator
                 + $" --{flags}cert-allowed-cn";
         if (
             options.AllowedHostNames.Length > 0
-            && !options.AllowedHostNames.Any(host =>
-                certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false)
-            )
+            && !options.AllowedHostNames.Any(host => CertificateHosts.Match(certificate, host))
         )
             return $"client certificate authentication failed: the certificate does not match any host in"
                 + $" --{flags}cert-allowed-hostname";

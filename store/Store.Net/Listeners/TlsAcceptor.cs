@@ -82,7 +82,7 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, Reve
         // The allowed names describe certificates from the listener's own CAs.
         var names = host is null ? certificates.Options : new() { FlagPrefix = certificates.Options.FlagPrefix };
         options.ClientCertificateRequired = true;
-        options.CertificateChainPolicy = ChainValidator.Policy(material.TrustedCAs, ChainValidator.ClientAuth);
+        options.CertificateChainPolicy = ChainValidator.Policy([]);
         options.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
             (certificate is null && !isRequired)
             || Validate(connection, certificate as X509Certificate2, chain, material, names);
@@ -107,7 +107,7 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, Reve
             !Admits(connection, chain.ChainPolicy.ExtraStore.Append(certificate).Sum(each => each.RawDataMemory.Length))
         )
             return false;
-        var validated = ChainValidator.Validate(chain, material.TrustedCAs);
+        var validated = ChainValidator.Validate(certificate, chain, material.TrustedCAs, ChainValidator.ClientAuth);
         handshake.Error = CertificateValidator.Validate(certificate, validated, material, names);
         if (handshake.Error is not null)
             return false;

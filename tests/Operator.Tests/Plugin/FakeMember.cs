@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
@@ -12,14 +13,18 @@ namespace Operator.Tests;
 /// <summary>
 /// A fake client port on the loopback interface that responds with the request's path and client certificate.
 /// </summary>
-sealed class FakeMember(WebApplication server) : IAsyncDisposable
+sealed class FakeMember(WebApplication server, ConcurrentQueue<string> intermediates) : IAsyncDisposable
 {
     public int Port => new Uri(server.Urls.Single()).Port;
+
+    /// <summary>The subjects of the CAs that clients have sent with their certificates.</summary>
+    public IEnumerable<string> Intermediates => intermediates;
 
     /// <summary>Starts the server.</summary>
     /// <param name="certificate">The server certificate, or <c>null</c> for plaintext HTTP/2.</param>
     public static async Task<FakeMember> StartAsync((string Pem, string KeyPem)? certificate)
     {
+        var intermediates = new ConcurrentQueue<string>();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel =>
@@ -33,7 +38,12 @@ sealed class FakeMember(WebApplication server) : IAsyncDisposable
                         {
                             ServerCertificate = X509Certificate2.CreateFromPem(pem, key),
                             ClientCertificateMode = ClientCertificateMode.RequireCertificate,
-                            ClientCertificateValidation = (_, _, _) => true,
+                            ClientCertificateValidation = (_, chain, _) =>
+                            {
+                                foreach (var sent in chain!.ChainElements.Skip(1))
+                                    intermediates.Enqueue(sent.Certificate.Subject);
+                                return true;
+                            },
                         }
                     );
                 else
@@ -48,7 +58,7 @@ sealed class FakeMember(WebApplication server) : IAsyncDisposable
             )
         );
         await server.StartAsync();
-        return new(server);
+        return new(server, intermediates);
     }
 
     public ValueTask DisposeAsync() => server.DisposeAsync();

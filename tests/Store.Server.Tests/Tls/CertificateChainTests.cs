@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Store.Client;
@@ -59,6 +61,99 @@ public sealed class CertificateChainTests : IDisposable
         await using var shadow = await LoopbackShadow.CreateAsync(certificates: certificates);
         var status = await shadow.StartAsync();
         Assert.Equal(Protocol.Replication.LinkStage.Following, status.Cluster.Link.Stage);
+    }
+
+    [Fact]
+    [Tier2]
+    public async Task A_standby_sends_its_intermediate_CA_to_the_primary()
+    {
+        using var certificates = new ClusterCertificates();
+        await File.AppendAllTextAsync(
+            certificates.ClientFiles.CA,
+            await File.ReadAllTextAsync(chain.RootFile, Token),
+            Token
+        );
+        await using var primary = LoopbackCluster.Create(Product.Store, 1, certificates);
+        await using var standby = LoopbackCluster.Create(Product.Store, 1, certificates);
+        SiteSettings.Apply([primary, standby]);
+        foreach (var cluster in new[] { primary, standby })
+        {
+            File.Copy(chain.ChainFile, Path.Combine(SiteSettings.CredentialsOf(cluster), "tls.crt"), overwrite: true);
+            File.Copy(chain.KeyFile, Path.Combine(SiteSettings.CredentialsOf(cluster), "tls.key"), overwrite: true);
+            cluster[0].Start();
+        }
+
+        await standby[0].WaitForLogAsync("ready to serve client requests");
+        await new Protocol.Replication.ReplicationService.ReplicationServiceClient(standby[0].Channel).UntilAsync(
+            status => status.Cluster?.Link?.Stage == Protocol.Replication.LinkStage.Following,
+            Token
+        );
+        Assert.DoesNotContain("failed to verify certificate", primary[0].Log(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Tier2]
+    public async Task A_running_member_accepts_peers_of_a_reissued_CA_and_of_a_new_CA_with_the_same_subject()
+    {
+        using var certificates = new ClusterCertificates();
+        var files = certificates.Files;
+        var reissued = CertificateVariation.All.Single(each => each.Name == "a root that was reissued with its key");
+        var old = new CertificateSetup(new Random(1), reissued).Encode();
+        var next = new CertificateSetup(new Random(2)).Encode();
+        files.Write("peer.crt", old.Chain);
+        files.Write("peer.key", old.Key);
+        files.Write("next.crt", next.Chain);
+        files.Write("next.key", next.Key);
+        files.Write("peers-ca.crt", old.Trust);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 2, certificates, Token);
+
+        files.Write("peers-ca.crt", old.Trust + next.Trust);
+        cluster[1].Kill();
+        cluster[1].Start(files.Flags("next", "peer-"));
+        await cluster.WaitUntilReadyAsync(Token);
+
+        Assert.DoesNotContain(
+            "failed to verify certificate",
+            cluster[0].Log() + cluster[1].Log(),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData(SslProtocols.Tls12, true)]
+    [InlineData(SslProtocols.Tls13, true)]
+    [InlineData(SslProtocols.Tls12, false)]
+    [InlineData(SslProtocols.Tls13, false)]
+    public async Task The_probe_notices_a_request_for_a_certificate_and_sends_its_intermediate_CA(
+        SslProtocols version,
+        bool isRequested
+    )
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var member = new MemberOptions(new Uri($"https://{listener.LocalEndpoint}"))
+        {
+            CAFile = chain.RootFile,
+            CertFile = chain.ChainFile,
+            KeyFile = chain.KeyFile,
+        };
+        var options = new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = CredentialFiles.ReadCertificate(chain.ChainFile, chain.KeyFile),
+            EnabledSslProtocols = version,
+            ClientCertificateRequired = isRequested,
+            CertificateChainPolicy = ChainValidator.Policy(CredentialFiles.ReadCAs(chain.RootFile)),
+        };
+
+        var probe = CertificateProbe.IsRequestedAsync([member], Token);
+        using (var connection = await listener.AcceptTcpClientAsync(Token))
+        {
+            await using var tls = new SslStream(connection.GetStream());
+            await tls.AuthenticateAsServerAsync(options, Token);
+            await tls.CopyToAsync(Stream.Null, Token);
+        }
+
+        Assert.Equal(isRequested, await probe);
     }
 
     [Fact]

@@ -87,14 +87,24 @@ public sealed class ChainValidatorTests
     }
 
     [Fact]
-    public void Hundreds_of_CAs_with_the_same_subject_are_not_tried_individually()
+    public void Of_hundreds_of_CAs_with_the_same_subject_the_one_with_the_key_identifier_is_tried_first()
     {
         Issuer[] issuers = [.. Enumerable.Range(0, 300).Select(_ => new Issuer("test-ca", null))];
         X509Certificate2Collection trustedCAs = [.. issuers.Select(issuer => issuer.Certificate)];
         var policy = ChainValidator.Policy(trustedCAs, Clients);
         var result = ChainValidator.Validate(new Issuer("test-ca", null).Sign(), policy, trustedCAs);
         Assert.False(result.IsTrusted);
-        Assert.Contains("300 trusted CAs", result.Reason, StringComparison.Ordinal);
+        Assert.Contains("after trying 100 CAs", result.Reason, StringComparison.Ordinal);
+        Assert.Equal(ChainError.None, Validate(issuers[^1].Sign(), issuers));
+    }
+
+    [Fact]
+    public void Few_of_the_intermediates_that_a_client_sends_are_tried()
+    {
+        Issuer[] decoys = [.. Enumerable.Range(0, 16).Select(_ => new Issuer("middle", Root))];
+        var leaf = Intermediate.Sign(includeKeyId: false);
+        Assert.Equal(ChainError.None, Validate(leaf, [Root], [.. decoys[1..], Intermediate]));
+        Assert.Equal(ChainError.Other, Validate(leaf, [Root], [.. decoys, Intermediate]));
     }
 
     /// <summary>Tools that generate all certificates for a cluster often give them the same subject.</summary>
