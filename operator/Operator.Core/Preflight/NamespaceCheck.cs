@@ -30,7 +30,7 @@ public static class NamespaceCheck
 
     public static List<Finding> Run(IReadOnlyList<Feature> features, StoreCluster cluster, NamespaceObjects objects)
     {
-        var member = new MemberName(cluster.Name(), 0);
+        var member = new MemberName(cluster.Name(), 1);
         var mode = BootstrapMode.Seed(member, cluster.Namespace());
         List<V1StatefulSet> sets = [MemberStatefulSet.Build(features, cluster, member, mode, clusterToken: "", Image)];
         if (AgentPlacement.IsSeparate(cluster))

@@ -71,12 +71,12 @@ public sealed class NamespaceCheckTests
     public void Existing_pods_need_no_more_quota_unless_it_was_lowered_below_them(int hard, string? expected)
     {
         var quota = Quota($"'pods':'{hard}'", "'pods':'3'");
-        AssertFinding(Check("", new([], [quota], [Pod(0), Pod(1), Pod(2)], [])), isError: true, expected);
+        AssertFinding(Check("", new([], [quota], [Pod(1), Pod(2), Pod(3)], [])), isError: true, expected);
     }
 
     [Theory]
     [InlineData(3, false)]
-    [InlineData(0, true)]
+    [InlineData(6, true)]
     public void Only_the_volumes_of_current_members_are_reused(int firstClaim, bool isError)
     {
         var quota = Quota("'persistentvolumeclaims':'3'", "'persistentvolumeclaims':'3'");
@@ -110,7 +110,7 @@ public sealed class NamespaceCheckTests
         var containers =
             $"{{'containers':[{{'name':'{container}','env':{env}}}],"
             + $"'initContainers':[{{'name':'restore','env':{env}}}]}}";
-        var injected = Pod(0);
+        var injected = Pod(1);
         injected.Spec = Parse<V1PodSpec>(containers);
 
         var findings = Check($"{backup},'podTemplate':{{'spec':{containers}}}", new([], [], [], []));
