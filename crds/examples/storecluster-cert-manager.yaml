@@ -1,6 +1,6 @@
 # A cluster whose certificates are issued by cert-manager. Install the operator's chart with rbac.certManager=true.
-# Applications mount the Secret example-cert-manager-client-tls. The issuer must provide ca.crt, as the CA, Vault and
-# Venafi issuers do.
+# Applications mount the Secret example-cert-manager-client-tls. If the issuer does not provide ca.crt, as the CA, Vault
+# and Venafi issuers do, set trustBundle.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:

@@ -39,6 +39,15 @@ public sealed record TlsSpec
     [Timestamp]
     public string? RotateCABefore { get; init; }
 
+    [JsonPropertyName("distrustedCAs")]
+    [Doc(
+        "Key IDs of compromised CAs, from status.tls.trustedCAs. They are removed from the trust bundles at once,"
+            + " without an overlap, so connections that depend on them fail. A self-signed CA is replaced."
+    )]
+    [ListSet]
+    [Pattern("^[0-9a-f]{40}$", "0123456789abcdef0123456789abcdef01234567", MaxLength = 40)]
+    public IReadOnlyList<string>? DistrustedCAs { get; init; }
+
     /// <summary>
     /// The default period (180 days) during which both the old and the new CA are trusted. It is longer than the
     /// interval between minor Kubernetes releases, because most clients restart during each Kubernetes upgrade.
@@ -47,9 +56,10 @@ public sealed record TlsSpec
 
     [JsonPropertyName("caOverlapSeconds")]
     [Doc(
-        "Number of seconds for which the old and new CAs overlap, counted from the start of a self-signed client CA"
-            + " rotation. During the overlap, clients that trust only the old CA keep working. The overlap ends earlier"
-            + " if you confirm the rotation, or if the old CA is about to expire."
+        "Number of seconds for which the old and new CAs overlap, counted from the start of a client CA rotation."
+            + " During the overlap, clients that trust only the old CA keep working. The overlap ends earlier if you"
+            + " confirm the rotation, or if the old CA or its certificates are about to expire. A cluster with"
+            + " replication.sites ignores this limit, because the other sites depend on the old CA."
     )]
     [Default(DefaultCAOverlapSeconds)]
     [Range(0, Limits.MaxSeconds)]
@@ -90,17 +100,59 @@ public sealed record ClientTlsSpec
     )]
     [Default(IssuerSpec.Default)]
     public IssuerSpec Issuer { get; init; } = new() { SelfSigned = new() };
+
+    [Doc(
+        "Additional CAs for client connections. Members accept every client certificate that they sign, and they are"
+            + " added to ca.crt in the client Secret. Changes take effect without a restart."
+    )]
+    public TrustBundleSpec? TrustBundle { get; init; }
 }
 
 [Cel(
     IssuerSpec.SameKind,
     "the kind of tls.peer.issuer is immutable; create another StoreCluster and migrate the data to it"
 )]
+[Cel(
+    "!has(self.trustBundle) || (has(self.issuer) && !has(self.issuer.selfSigned))",
+    "tls.peer.trustBundle requires a provided or certManager issuer, because any certificate from its CAs could"
+        + " otherwise act as a member"
+)]
 public sealed record PeerTlsSpec
 {
     [Doc("The issuer of the peer certificates. Its kind is immutable.")]
     [Default(IssuerSpec.Default)]
     public IssuerSpec Issuer { get; init; } = new() { SelfSigned = new() };
+
+    [Doc("Additional CAs for peer connections, for an issuer whose Secrets have no ca.crt.")]
+    public TrustBundleSpec? TrustBundle { get; init; }
+}
+
+[Cel(
+    "has(self.configMapRef) != has(self.secretRef)",
+    "a trust bundle must set exactly one of 'configMapRef' and 'secretRef'"
+)]
+[Atomic]
+public sealed record TrustBundleSpec
+{
+    [JsonPropertyName("configMapRef")]
+    [Doc("The ConfigMap that contains the CAs, such as the target of a trust-manager Bundle.")]
+    public TrustBundleReference? ConfigMap { get; init; }
+
+    [JsonPropertyName("secretRef")]
+    [Doc("The Secret that contains the CAs.")]
+    public TrustBundleReference? Secret { get; init; }
+}
+
+public sealed record TrustBundleReference
+{
+    [Doc("Name of the object in the same namespace.")]
+    [Pattern(Patterns.ObjectName, "company-cas", MaxLength = 253)]
+    public required string Name { get; init; }
+
+    [Doc("Key that contains the PEM-encoded CA certificates.")]
+    [Default("ca.crt")]
+    [Pattern(Patterns.DataKey, "ca.crt", MaxLength = 253)]
+    public string Key { get; init; } = "ca.crt";
 }
 
 [Cel(
@@ -125,15 +177,15 @@ public sealed record IssuerSpec
     public SelfSignedSpec? SelfSigned { get; init; }
 
     [Doc(
-        "Uses certificates from externally managed Secrets in the same namespace. The operator only reads these"
-            + " Secrets, and members load updated certificates without a restart."
+        "Uses certificates from externally managed Secrets in the same namespace. The operator validates these"
+            + " Secrets and copies them for the members, which load updated certificates without a restart."
     )]
     public ProvidedCertificatesSpec? Provided { get; init; }
 
     [Doc(
         "Uses cert-manager to issue certificates. The operator creates a Certificate for each member, for itself and"
-            + " for applications, and cert-manager maintains their Secrets. The issuer is responsible for rotating its"
-            + " CA."
+            + " for applications, and copies the issued certificates to their Secrets. If the issuer's CA changes, the"
+            + " old and the new CA overlap."
     )]
     public CertManagerSpec? CertManager { get; init; }
 

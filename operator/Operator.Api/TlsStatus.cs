@@ -21,6 +21,26 @@ public sealed record TlsStatus
     [JsonPropertyName("peerCARotation")]
     [Doc("Status of the peer CA rotation, if one is in progress.")]
     public RotationStatus? PeerRotation { get; init; }
+
+    [JsonPropertyName("trustedCAs")]
+    [Doc("The CAs in the members' trust bundles.")]
+    public IReadOnlyList<TrustedCAStatus>? TrustedCAs { get; init; }
+}
+
+public sealed record TrustedCAStatus
+{
+    [Doc("The port on which the CA is trusted: client or peer.")]
+    public required string Port { get; init; }
+
+    [JsonPropertyName("keyID")]
+    [Doc("Key ID of the CA. To remove a compromised CA, add this value to spec.tls.distrustedCAs.")]
+    public required string KeyId { get; init; }
+
+    [Doc("Subject of the CA certificate.")]
+    public required string Subject { get; init; }
+
+    [Doc("Time at which the CA certificate expires.")]
+    public required DateTime NotAfter { get; init; }
 }
 
 /// <summary>The progress of a CA rotation. See <see cref="CARotation"/>.</summary>

@@ -40,8 +40,10 @@ nameReference:
       - { kind: StoreCluster, path: spec/shadow/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/tls/client/issuer/provided/memberSecretRef/name }
       - { kind: StoreCluster, path: spec/tls/client/issuer/provided/operatorSecretRef/name }
+      - { kind: StoreCluster, path: spec/tls/client/trustBundle/secretRef/name }
       - { kind: StoreCluster, path: spec/tls/peer/issuer/provided/memberSecretRef/name }
       - { kind: StoreCluster, path: spec/tls/peer/issuer/provided/operatorSecretRef/name }
+      - { kind: StoreCluster, path: spec/tls/peer/trustBundle/secretRef/name }
       - { kind: StoreRestore, path: spec/encryptionKeySecretRef/name }
       - { kind: StoreRestore, path: spec/from/azure/credentialsSecretRef/name }
       - { kind: StoreRestore, path: spec/from/gcs/credentialsSecretRef/name }
@@ -55,6 +57,8 @@ nameReference:
       - { kind: StoreCluster, path: spec/podTemplate/spec/initContainers/envFrom/configMapRef/name }
       - { kind: StoreCluster, path: spec/podTemplate/spec/volumes/configMap/name }
       - { kind: StoreCluster, path: spec/podTemplate/spec/volumes/projected/sources/configMap/name }
+      - { kind: StoreCluster, path: spec/tls/client/trustBundle/configMapRef/name }
+      - { kind: StoreCluster, path: spec/tls/peer/trustBundle/configMapRef/name }
   - kind: ServiceAccount
     fieldSpecs:
       - { kind: StoreCluster, path: spec/podTemplate/spec/serviceAccountName }

@@ -122,4 +122,8 @@ runs without them if watchNamespaces is set.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, list, create, patch, delete]
+# Used to read a trust bundle that a StoreCluster references.
+- apiGroups: [""]
+  resources: [configmaps]
+  verbs: [get]
 {{- end -}}

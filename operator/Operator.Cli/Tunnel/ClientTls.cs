@@ -20,9 +20,9 @@ sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStrea
     public static async Task<ClientTls> LoadAsync(Kubectl kubectl, StoreCluster cluster, MemberName member)
     {
         // Do not use status.clientSecretName, because it could be modified to refer to any Secret.
-        var name = cluster.Spec.Issuer(TlsSide.Client).Provided is { } provided
-            ? (provided.Operator ?? provided.Member).Name
-            : SecretNames.Applications(cluster.Name());
+        var name = cluster.Spec.Issuer(TlsSide.Client).Provided is null
+            ? SecretNames.Applications(cluster.Name())
+            : SecretNames.Operator(cluster.Name());
         var secret = await kubectl.GetAsync<V1Secret>(name, $"the client certificate in Secret {name} is required");
         try
         {

@@ -29,7 +29,7 @@ static class CertificateEvents
                 events.Warning(
                     cluster,
                     "CAReplaced",
-                    $"no Secret contained the {created.Side.ToName()} CA, so a new one was created."
+                    $"the {created.Side.ToName()} CA was lost or is distrusted, so a new one was created."
                         + " Connections fail until the members have loaded their new certificates"
                         + (created.Side == TlsSide.Client ? "; restart the clients with the new client Secret" : "")
                 );

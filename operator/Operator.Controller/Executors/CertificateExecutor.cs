@@ -25,6 +25,7 @@ sealed class CertificateExecutor(ObjectWriter writer)
                 Fields.Annotation(refresh.Uid, Annotations.CertificatesHash, refresh.Contents)
             ),
             Step.SetSecretOwner own => writer.SetOwnedAsync<V1Secret>(own.Secret, own.Uid, own.Owned),
+            TakeOverSecret takeOver => TakeOverAsync(takeOver),
             DeleteSecret delete => writer.DeleteAsync<V1Secret>(delete.Secret, delete.Uid),
             DeleteManagedCertificate delete => writer.DeleteAsync<ManagedCertificate>(delete.Certificate, delete.Uid),
         };
@@ -36,6 +37,22 @@ sealed class CertificateExecutor(ObjectWriter writer)
         if (view.Secret(rendered.Name()) is null && (await FindOwnAsync(rendered)).Error is { } error)
             return error;
         return ObjectWriter.IgnoreOutdated((await writer.ApplyAsync(rendered)).Error);
+    }
+
+    /// <summary>Uses a merge patch, which also replaces the owner reference that cert-manager may have set.</summary>
+    Task<ReconcileError?> TakeOverAsync(TakeOverSecret step)
+    {
+        var annotations = new Fields { [ManagedCertificates.NameAnnotation] = null };
+        foreach (var (name, value) in step.Metadata.Annotations)
+            annotations[name] = value;
+        var metadata = new Fields
+        {
+            ["uid"] = step.Uid,
+            ["labels"] = step.Metadata.Labels,
+            ["annotations"] = annotations,
+            ["ownerReferences"] = step.Metadata.OwnerReferences,
+        };
+        return writer.PatchAsync<V1Secret>(step.Metadata.Name, new Fields { ["metadata"] = metadata });
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Store.Tls;
 
@@ -78,9 +79,12 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
             () => trusted,
             server =>
             {
-                if (server.IsValid)
-                    shown?.Invoke(server.Certificate.SerialNumber.ToLowerInvariant());
-                return server.IsValid;
+                if (!server.MatchesHost)
+                    throw new AuthenticationException($"its certificate is not valid for {server.Host}");
+                if (!server.IsValid)
+                    throw new AuthenticationException($"its certificate from {server.Issuer}: {server.Chain.Reason}");
+                shown?.Invoke(server.Certificate.SerialNumber.ToLowerInvariant());
+                return true;
             }
         );
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Text;
 using k8s.Models;
 using Operator.Api;
 using Operator.Controller.KubernetesApi;
@@ -8,7 +9,9 @@ using Operator.Core.Tls;
 
 namespace Operator.Controller.Observers;
 
-/// <summary>Reads a cluster's certificate Secrets, and its Certificates if cert-manager is the issuer.</summary>
+/// <summary>
+/// Reads a cluster's certificate Secrets and trust bundles, and its Certificates if cert-manager is the issuer.
+/// </summary>
 /// <remarks>
 /// They are listed rather than watched, because a restricted installation can read Secrets only in some namespaces. An
 /// unchanged Secret keeps the same instance, so that its certificates are parsed only once.
@@ -27,7 +30,7 @@ sealed class CertificateObserver(KubeApi api)
     /// The resource version of each StoreCluster when its Secrets were last listed. The entry is removed as soon as a
     /// reconcile finds that the cluster is not idle.
     /// </summary>
-    readonly ConcurrentDictionary<ObjectKey, (string Version, DateTime ListedAt)> current = new();
+    readonly ConcurrentDictionary<ObjectKey, (string Version, DateTime ListedAt, TlsObservation Tls)> current = new();
 
     /// <summary>Returns the view with the Secrets added, or with the error that prevented reading them.</summary>
     public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
@@ -39,16 +42,18 @@ sealed class CertificateObserver(KubeApi api)
             && listed.Version == version
             && view.ObservedAt - listed.ListedAt < IdleInterval
         )
-            return view with { Secrets = last[key] };
+            return (view with { Secrets = last[key] }).With(listed.Tls);
         Invalidate(key);
         view = await ListAsync(view, cancellation);
+        if (view.Tls.SecretsError is null)
+            view = await AddReferencedAsync(view, cancellation);
         // Reuse the result only for self-signed certificates. Secrets from other issuers are updated externally, and
         // the operator may be waiting for such an update.
         if (
             view.Tls is { SecretsError: null, ExternalSecrets.Count: 0 }
             && TlsSides.All.All(side => view.Spec.Issuer(side).IsSelfSigned)
         )
-            current[key] = (version, view.ObservedAt);
+            current[key] = (version, view.ObservedAt, view.Tls);
         return view;
     }
 
@@ -99,6 +104,58 @@ sealed class CertificateObserver(KubeApi api)
             .ToDictionary(secret => secret.Name(), StringComparer.Ordinal);
         view = view with { Secrets = [.. known.Where(IsManagedByOperator)] };
         return await AddManagedAsync(view.With(view.Tls with { ExternalSecrets = external }), cancellation);
+    }
+
+    /// <summary>Adds the trust bundles, and the Secrets with which the members replicate.</summary>
+    async Task<ClusterView> AddReferencedAsync(ClusterView view, CancellationToken cancellation)
+    {
+        var bundles = new Dictionary<TlsSide, TrustBundle>();
+        foreach (var side in TlsSides.All)
+        {
+            if (view.Spec.TrustBundle(side) is { } spec)
+                bundles[side] = await ReadBundleAsync(view.Namespace, spec, side, cancellation);
+        }
+
+        var links = new List<V1Secret>();
+        LocalReference?[] references = [view.Spec.Replication?.TlsSecret, view.Spec.Shadow?.CredentialsSecret];
+        foreach (var reference in references.OfType<LocalReference>())
+        {
+            // The link reports its own problem if the Secret is missing.
+            if ((await api.GetAsync<V1Secret>(new(view.Namespace, reference.Name), cancellation)).Value is { } secret)
+                links.Add(secret);
+        }
+
+        return view.With(view.Tls with { TrustBundles = bundles, LinkSecrets = links });
+    }
+
+    async Task<TrustBundle> ReadBundleAsync(
+        string @namespace,
+        TrustBundleSpec spec,
+        TlsSide side,
+        CancellationToken cancellation
+    )
+    {
+        TrustBundle Result(IDictionary<string, byte[]>? entries, ApiError? error) =>
+            error switch
+            {
+                null or { NotFound: true } => TrustBundle.Read(spec, side, entries),
+                { Status: HttpStatusCode.Forbidden } or { IsUnreadable: true } => TrustBundle.Unreadable(
+                    spec,
+                    side,
+                    $"{error}"
+                ),
+                _ => throw new HttpRequestException($"{error}"),
+            };
+
+        if (spec.Secret is { Name: var name })
+        {
+            var (secret, secretError) = await api.GetAsync<V1Secret>(new(@namespace, name), cancellation);
+            return Result(secret is null ? null : secret.Data ?? new Dictionary<string, byte[]>(), secretError);
+        }
+
+        var (map, mapError) = await api.GetAsync<V1ConfigMap>(new(@namespace, spec.ConfigMap!.Name), cancellation);
+        var texts = map is null ? null : map.Data ?? new Dictionary<string, string>();
+        return Result(texts?.ToDictionary(entry => entry.Key, entry => Encoding.UTF8.GetBytes(entry.Value)), mapError);
     }
 
     /// <summary>

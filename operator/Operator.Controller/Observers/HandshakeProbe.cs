@@ -1,3 +1,4 @@
+using System.Security.Authentication;
 using Operator.Controller.Certificates;
 using Operator.Controller.Members;
 using Operator.Core.Model;
@@ -6,8 +7,9 @@ using Operator.Core.Tls;
 namespace Operator.Controller.Observers;
 
 /// <summary>
-/// Uses a TLS handshake to determine which certificate a member presents, and whether the member accepts certificates
-/// from the next CA. Reading the Secret is not enough, because the kubelet updates mounted Secrets with a delay.
+/// Uses a TLS handshake to determine which certificate a member presents, whether the member accepts certificates from
+/// the next CA, and why it cannot be reached. Reading the Secret is not enough, because the kubelet updates mounted
+/// Secrets with a delay.
 /// </summary>
 sealed class HandshakeProbe(MemberDialer dial)
 {
@@ -19,71 +21,56 @@ sealed class HandshakeProbe(MemberDialer dial)
     /// </summary>
     static readonly TimeSpan Validity = TimeSpan.FromHours(1);
 
+    /// <summary>The maximum length of an error, which can quote the certificate of a hostile member.</summary>
+    const int MaxErrorLength = 300;
+
     public async Task<IReadOnlyDictionary<(MemberName, TlsSide), Handshake>> ProbeAsync(
         ClusterView view,
         CancellationToken cancellation
     )
     {
         var found = new Dictionary<(MemberName, TlsSide), Handshake>();
-        foreach (
-            var group in HandshakeRequest
-                .Required(view)
-                .GroupBy(handshakeRequest => (handshakeRequest.Side, handshakeRequest.UseNextCA))
-                .ToList()
-        )
+        foreach (var group in HandshakeRequest.Required(view).GroupBy(request => (request.Side, request.UseNextCA)))
         {
-            if (GetCredentials(view, group.Key.Side, group.Key.UseNextCA) is not { } trust)
-                continue;
-            var responses = await Task.WhenAll(
-                group.Select(async handshakeRequest =>
-                    (handshakeRequest.Member, Handshake: await ProbeAsync(view, handshakeRequest, trust, cancellation))
-                )
-            );
-            foreach (var (member, handshake) in responses)
+            var requests = group.ToList();
+            foreach (var (certificate, key, trusted) in Credentials(view, group.Key.Side, group.Key.UseNextCA))
             {
-                if (handshake is not null)
-                    found[(member, group.Key.Side)] = handshake;
-            }
+                using var trust = MemberTrust.FromPem(certificate, key, trusted);
+                var responses = trust is null
+                    ? new Handshake?[requests.Count]
+                    : await Task.WhenAll(requests.Select(request => ProbeAsync(view, request, trust, cancellation)));
+                foreach (var (request, handshake) in requests.Zip(responses))
+                {
+                    if (handshake is null)
+                        found.Remove((request.Member, request.Side));
+                    else
+                        found[(request.Member, request.Side)] = handshake;
+                }
 
-            trust.Dispose();
+                // A member's first failure is its result.
+                requests = [.. requests.Where((_, index) => responses[index] is { AcceptsNext: true })];
+            }
         }
 
         return found;
     }
 
-    /// <summary>
-    /// Returns the credentials to present in a probe, or <c>null</c> if no CA is available to sign them.
-    /// </summary>
-    static MemberTrust? GetCredentials(ClusterView view, TlsSide side, bool byNext)
+    static IEnumerable<(string Pem, string KeyPem, string Trusted)> Credentials(
+        ClusterView view,
+        TlsSide side,
+        bool byNext
+    )
     {
-        if (!byNext)
-            return GetMemberCredentials(view, side);
-        if (CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, side))) is not { Next: { } signer } ca)
-            return null;
-        var (pem, key) = CertificateSigner.CreateLeaf(signer, "store-operator", [], Validity, view.ObservedAt);
-        return MemberTrust.FromPem(pem, key, ca.Bundle);
+        if (!byNext || !view.Spec.Issuer(side).IsSelfSigned)
+            return HandshakeRequest
+                .Credentials(view, side, byNext)
+                .Select(one => (one.Leaf.Pem, one.Leaf.KeyPem!, one.Trusted));
+        var ca = CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, side)))!;
+        var (pem, key) = CertificateSigner.CreateLeaf(ca.Next!, "store-operator", [], Validity, view.ObservedAt);
+        return [(pem, key, ca.Bundle)];
     }
 
-    /// <summary>
-    /// Returns a member's own credentials, because the operator has no certificate for the peer port.
-    /// </summary>
-    static MemberTrust? GetMemberCredentials(ClusterView view, TlsSide side)
-    {
-        var secret = view
-            .Pods.Select(pod => MemberName.FromPodName(view.Name, pod.Metadata.Name))
-            .OfType<MemberName>()
-            .Select(member => view.MemberCertificate(member, side))
-            .FirstOrDefault(secret => secret is not null);
-        return
-            CertificateSecret.Leaf(secret) is { KeyPem: { } key } leaf
-            && OwnedSecret.Text(secret!, CertificateSecret.CAEntry) is { } trusted
-            ? MemberTrust.FromPem(leaf.Pem, key, trusted)
-            : null;
-    }
-
-    /// <summary>
-    /// Probes one member. Returns <c>null</c> if the member is unreachable or its certificate is not trusted.
-    /// </summary>
+    /// <summary>Probes one member. Returns <c>null</c> if the member is unreachable.</summary>
     async Task<Handshake?> ProbeAsync(
         ClusterView view,
         HandshakeRequest handshakeRequest,
@@ -112,9 +99,29 @@ sealed class HandshakeProbe(MemberDialer dial)
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
             return new Handshake(serial, handshakeRequest.UseNextCA);
         }
-        catch (Exception) when (!cancellation.IsCancellationRequested)
+        catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
-            return serial is null ? null : new Handshake(serial, AcceptsNext: false);
+            if (serial is null)
+                return TlsError(failure) is { } error
+                    ? new Handshake(null, AcceptsNext: false) { Error = error }
+                    : null;
+            var isRejected = failure is not OperationCanceledException && !handshakeRequest.UseNextCA;
+            var owner = handshakeRequest.Side == TlsSide.Client ? "the operator" : "a member";
+            return new Handshake(serial, AcceptsNext: false)
+            {
+                Error = isRejected ? $"it rejects the certificate of {owner}" : null,
+            };
         }
     }
+
+    static string? TlsError(Exception? failure) =>
+        failure switch
+        {
+            null => null,
+            AuthenticationException => BoundedText.Truncate(
+                string.Concat(failure.GetBaseException().Message.Where(character => !char.IsControl(character))),
+                MaxErrorLength
+            ),
+            _ => TlsError(failure.InnerException),
+        };
 }

@@ -57,6 +57,11 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
     async Task<TenantView> ObserveHostAsync(StoreTenant tenant, CancellationToken cancellation)
     {
         var view = await LocateAsync(tenant, cancellation);
+        if (view is { IsAllowed: true, IsStandby: true })
+            return await AddCAAsync(await AddObjectsAsync(view, cancellation), cancellation) with
+            {
+                Failure = view.Failure,
+            };
         if (view is not { IsAllowed: true, Failure: null, Cluster: { } cluster })
             return view;
         // The deletion of a namespace also removes the RoleBinding that lets the operator read its Secrets.
@@ -114,7 +119,10 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
             return cached.IsPrimary
                 ? Unavailable(view)
                 : Unavailable(
-                    view,
+                    view with
+                    {
+                        IsStandby = true,
+                    },
                     "it is not the primary. This StoreTenant becomes ready when the cluster is promoted; if"
                         + " clients need it now and the primary is in this Kubernetes cluster, set"
                         + " spec.clusterRef to the primary"

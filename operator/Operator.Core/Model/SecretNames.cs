@@ -3,6 +3,8 @@ namespace Operator.Core.Model;
 /// <summary>The names of the Secrets that the operator creates.</summary>
 public static class SecretNames
 {
+    const string IssuedSuffix = "-issued";
+
     /// <summary>
     /// Returns the name of the Secret with the CA certificate and key. This Secret is not mounted in any pod.
     /// </summary>
@@ -25,9 +27,17 @@ public static class SecretNames
     /// </summary>
     public static string Applications(string cluster) => $"{cluster}-client-tls";
 
+    /// <summary>Returns the name of the Secret in which cert-manager issues the certificate for a Secret.</summary>
+    public static string Issued(string secret) => secret + IssuedSuffix;
+
+    /// <summary>Reverses <see cref="Issued"/>, and returns any other name unchanged.</summary>
+    public static string WithoutIssuedSuffix(string secret) =>
+        secret.EndsWith(IssuedSuffix, StringComparison.Ordinal) ? secret[..^IssuedSuffix.Length] : secret;
+
     /// <summary>Returns the member that a Secret belongs to, or <c>null</c> if it is not a member's Secret.</summary>
     public static MemberName? OwnerOf(string cluster, string secret)
     {
+        secret = WithoutIssuedSuffix(secret);
         foreach (var suffix in new[] { "-server-tls", "-peer-tls" })
         {
             if (

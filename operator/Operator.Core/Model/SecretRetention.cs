@@ -10,7 +10,7 @@ namespace Operator.Core.Model;
 /// </summary>
 /// <remarks>
 /// These Secrets are identified by name rather than by cluster token, because a cluster that is recreated from a backup
-/// has a new token but the same clients.
+/// has a new token but the same clients. A copy of an external certificate is not retained, because its source is.
 /// </remarks>
 public static class SecretRetention
 {
@@ -25,14 +25,17 @@ public static class SecretRetention
     public static bool IsReleased(ClusterView view, IKubernetesObject<V1ObjectMeta> child) =>
         child is V1Secret { Metadata: { OwnerReferences: null or { Count: 0 } } metadata }
         && metadata.Annotations?.ContainsKey(Annotations.ClusterToken) == true
-        && Covers(view.Name, metadata.Name);
+        && Covers(view, metadata);
 
     /// <summary>
     /// Returns the steps that add or remove the owner reference on each Secret that needs the change.
     /// </summary>
     internal static IEnumerable<Step> Changes(ClusterView view, bool owned) =>
         from secret in view.Secrets
-        where secret.Metadata.DeletionTimestamp is null && Covers(view.Name, secret.Metadata.Name)
+        where secret.Metadata.DeletionTimestamp is null && Covers(view, secret.Metadata)
         where owned ? IsReleased(view, secret) : view.Owns(secret)
         select new Step.SetSecretOwner(secret.Metadata.Name, secret.Metadata.Uid, owned);
+
+    static bool Covers(ClusterView view, V1ObjectMeta secret) =>
+        Covers(view.Name, secret.Name) && secret.Annotations?.ContainsKey(Annotations.CopyOf) != true;
 }

@@ -23,6 +23,9 @@ public static class TlsSides
     public static IssuerSpec Issuer(this StoreClusterSpec spec, TlsSide side) =>
         side == TlsSide.Client ? spec.Tls.Client.Issuer : spec.Tls.Peer.Issuer;
 
+    public static TrustBundleSpec? TrustBundle(this StoreClusterSpec spec, TlsSide side) =>
+        side == TlsSide.Client ? spec.Tls.Client.TrustBundle : spec.Tls.Peer.TrustBundle;
+
     /// <summary>Returns the status of this side's CA rotation, or <c>null</c> if none is in progress.</summary>
     public static RotationStatus? Rotation(this StoreClusterStatus status, TlsSide side) =>
         side == TlsSide.Client ? status.Tls?.ClientRotation : status.Tls?.PeerRotation;

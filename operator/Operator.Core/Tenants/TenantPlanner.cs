@@ -31,6 +31,8 @@ public static class TenantPlanner
                 : ConditionValue.False(Reason.Deleting, $"waiting for the move to StoreCluster {move.Target} to end");
         if (view.IsAllowed == false)
             return RevokeAll(view) ?? (TenantPlan)NotAllowed(view);
+        if (StandbyCredentials.Renew(view) is { } renewal)
+            return renewal;
         if (ReconcileSuspension(view) is { } suspension)
             return suspension;
         if (CheckPreconditions(view) is { } unmet)

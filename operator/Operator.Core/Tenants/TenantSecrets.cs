@@ -82,9 +82,16 @@ public static class TenantSecrets
             return PasswordOf(view) is { } password
                 ? TenantObjects.Ensure(Credentials(view.User, password), live)
                 : new TenantStep.CreatePassword(created => Credentials(view.User, created));
-        var leaf = Certificate.Read(live, layout.IdentityEntry, layout.CredentialEntry);
+        var leaf = CertificateOf(view);
         return TenantCA.Issue(view, ca, leaf, view.User, [], issued => Credentials(issued.Pem, issued.KeyPem))
             ?? TenantObjects.Ensure(Credentials(leaf!.Pem, leaf.KeyPem!), live);
+    }
+
+    /// <summary>Returns the client certificate in the Secret, or <c>null</c> if there is none.</summary>
+    internal static Certificate? CertificateOf(TenantView view)
+    {
+        var layout = LayoutOf(view.Tenant.Spec.Secret);
+        return Certificate.Read(view.Secret(layout.Secret), layout.IdentityEntry, layout.CredentialEntry);
     }
 
     /// <summary>Returns the password in the Secret, or <c>null</c> if there is none.</summary>

@@ -45,6 +45,9 @@ public sealed record TenantView(StoreTenant Tenant, DateTime ObservedAt, string 
     /// <summary>The failure that ended the observation early, or <c>null</c> if none occurred.</summary>
     public ConditionValue? Failure { get; init; }
 
+    /// <summary>Whether the cluster is not the primary. The view then has a failure and no stored tenant.</summary>
+    public bool IsStandby { get; init; }
+
     /// <summary>The default limits that are in effect in the store.</summary>
     public LimitValues Defaults { get; init; } = new();
 

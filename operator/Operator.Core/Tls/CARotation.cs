@@ -43,6 +43,24 @@ static class CARotation
         return reason is null ? null : new Rotate(side, Start(RotationStatus.Announcing, ca.Current.KeyId, reason));
     }
 
+    /// <summary>
+    /// Removes a CA that spec.tls.distrustedCAs lists, without an overlap. Returns <c>null</c> if there is none.
+    /// </summary>
+    public static Decision.Execute? Distrust(ClusterView view, TlsSide side, CertificateAuthority ca)
+    {
+        var version = view.Secret(SecretNames.CA(view.Name, side))!.Metadata.ResourceVersion;
+        Certificate? Trusted(Certificate? one) => one is null || view.IsDistrusted(one.KeyId) ? null : one;
+        var (current, next) = (Trusted(ca.Current), Trusted(ca.Next));
+        if ((current ?? next) is not { } signer)
+            return new CreateCA(side, Existing: null, version);
+        var rest = new CertificateAuthority(signer, current is null ? null : next, Trusted(ca.Previous));
+        if (rest != ca)
+            return new Step.Apply(rest.Secret(view.Cluster, side, version));
+        return view.Status.Rotation(side) is { } rotation && view.IsDistrusted(rotation.Replaces)
+            ? new FinishRotation(side)
+            : null;
+    }
+
     static string? RotationReason(ClusterView view, Certificate current)
     {
         if (current.KeyPem is null)
@@ -119,13 +137,16 @@ static class CARotation
     /// <summary>Returns whether members are being probed with a certificate from the new CA.</summary>
     public static bool IsAnnouncing(ClusterView view, TlsSide side) =>
         view.Status.Rotation(side)?.Phase == RotationStatus.Announcing
-        && CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, side)))?.Next is not null;
+        && (
+            !view.Spec.Issuer(side).IsSelfSigned
+            || CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, side)))?.Next is not null
+        );
 
     /// <summary>
     /// Returns a decision that defers the rotation while any member does not trust the new CA. Members without a pod
     /// are skipped, because a new pod mounts the current Secret.
     /// </summary>
-    static Decision.Decline? AwaitTrust(Diagnosis diagnosis, TlsSide side) =>
+    public static Decision.Decline? AwaitTrust(Diagnosis diagnosis, TlsSide side) =>
         diagnosis.Members.FirstOrDefault(member =>
             IsParticipant(member)
             && ClientModes.ServesTls(member.Pod, side)
@@ -139,7 +160,7 @@ static class CARotation
             )
             : null;
 
-    static Decision.Decline? AwaitReload(Diagnosis diagnosis, TlsSide side) =>
+    public static Decision.Decline? AwaitReload(Diagnosis diagnosis, TlsSide side) =>
         diagnosis.Members.FirstOrDefault(member =>
             IsParticipant(member) && !CertificateReport.IsLoaded(diagnosis.View, member.Name, side)
         )

@@ -30,12 +30,13 @@ static class CertificateDelivery
     /// <summary>
     /// Returns whether a handshake in this reconcile showed that the member's mounted Secret is outdated. In that case,
     /// the member either presented a certificate that differs from the one in its Secret, or rejected a certificate
-    /// from a CA that it should trust.
+    /// from a CA that it should trust, or the handshake failed.
     /// </summary>
     static bool IsStale(ClusterView view, MemberName member, TlsSide side)
     {
-        if (view.Tls.Handshakes.GetValueOrDefault((member, side)) is not { Serial: { } presented } handshake)
-            return false;
+        var handshake = view.Tls.Handshakes.GetValueOrDefault((member, side));
+        if (handshake is not { Serial: { } presented, Error: null })
+            return handshake?.Error is not null;
         return CARotation.IsAnnouncing(view, side)
             ? !handshake.AcceptsNext
             : CertificateSecret.Leaf(view.MemberCertificate(member, side)) is { } leaf && leaf.Serial != presented;

@@ -40,21 +40,19 @@ public static class CertificateNames
     internal static string ClientUser(StoreCluster cluster) =>
         User(cluster, $"{cluster.Metadata.Name}-client", isOperator: false);
 
-    /// <summary>
-    /// Returns every name that a client or peer may use to connect to a member. The cluster domain is almost always
-    /// cluster.local; with any other domain, the shorter names still work.
-    /// </summary>
+    /// <summary>Returns every name that a client or peer may use to connect to a member.</summary>
     public static IReadOnlyList<string> ForMember(ClusterView view, MemberName member, TlsSide side)
     {
         var cluster = view.Cluster;
         var name = view.Name;
         var ns = view.Namespace;
         var host = member.Host(ns);
+        var domain = view.Platform.ClusterDomain;
         if (side == TlsSide.Peer)
             return
             [
                 host,
-                $"{host}.cluster.local",
+                $"{host}.{domain}",
                 "localhost",
                 "127.0.0.1",
                 .. cluster.Spec.Issuer(side).CertManager is null ? Array.Empty<string>() : [SharedPeerName(cluster)],
@@ -65,12 +63,12 @@ public static class CertificateNames
             .. new[]
             {
                 host,
-                $"{host}.cluster.local",
+                $"{host}.{domain}",
                 $"{member.Pod}.{Names.PeerService(name)}",
                 service,
                 $"{service}.{ns}",
                 $"{service}.{ns}.svc",
-                $"{service}.{ns}.svc.cluster.local",
+                $"{service}.{ns}.svc.{domain}",
                 "localhost",
                 "127.0.0.1",
             }

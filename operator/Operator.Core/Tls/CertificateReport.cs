@@ -7,6 +7,9 @@ namespace Operator.Core.Tls;
 /// <summary>Builds status.tls.</summary>
 static class CertificateReport
 {
+    const int MaxTrustedCAs = 64,
+        MaxSubjectLength = 200;
+
     public static TlsStatus? Build(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
@@ -22,43 +25,73 @@ static class CertificateReport
             // Among overdue certificates, report the one that expires first.
             NextRenewal = TlsSides
                 .All.SelectMany(side => Certificates(diagnosis, side))
+                .Concat(view.Tls.LinkSecrets.Select(ToStatus))
                 .OfType<CertificateStatus>()
                 .MinBy(one => (one.RenewAt > view.ObservedAt ? one.RenewAt : view.ObservedAt, one.NotAfter)),
             Loaded = string.Join(' ', loaded) is { Length: > 0 } marks ? marks : null,
-            ClientRotation = view.Spec.Issuer(TlsSide.Client).IsSelfSigned ? ClientRotation(view) : null,
+            ClientRotation = ClientRotation(diagnosis),
             PeerRotation = view.Status.Rotation(TlsSide.Peer),
+            TrustedCAs = view.IsBootstrapped ? [.. TrustedCAs(diagnosis)] : null,
         };
     }
 
     /// <summary>
     /// Returns the client CA's rotation status, with the end of the overlap recomputed from spec.tls.caOverlapSeconds.
     /// </summary>
-    static RotationStatus? ClientRotation(ClusterView view) =>
-        view.Status.Rotation(TlsSide.Client) is { Phase: RotationStatus.WaitingForClients } waiting
-        && CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, TlsSide.Client))) is { Next: not null } ca
-            ? waiting with
-            {
-                OverlapEndsAt = ClientOverlap.End(view, ca),
-            }
-            : view.Status.Rotation(TlsSide.Client);
+    static RotationStatus? ClientRotation(Diagnosis diagnosis)
+    {
+        var view = diagnosis.View;
+        var rotation = view.Status.Rotation(TlsSide.Client);
+        if (rotation is not { Phase: RotationStatus.WaitingForClients })
+            return rotation;
+        if (!view.Spec.Issuer(TlsSide.Client).IsSelfSigned)
+        {
+            var copies = CertificateCopies.Read(diagnosis, TlsSide.Client);
+            return rotation with { OverlapEndsAt = ExternalRotation.OverlapEnd(view, rotation, copies) };
+        }
+
+        var ca = CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, TlsSide.Client)));
+        return ca is { Next: not null } ? rotation with { OverlapEndsAt = ClientOverlap.End(view, ca) } : rotation;
+    }
+
+    static IEnumerable<TrustedCAStatus> TrustedCAs(Diagnosis diagnosis) =>
+        from side in TlsSides.All
+        from ca in diagnosis
+            .Members.SelectMany(member => TrustedCA.In(diagnosis.View.MemberCertificate(member.Name, side)))
+            .Distinct()
+            .Take(MaxTrustedCAs)
+        select new TrustedCAStatus
+        {
+            Port = side.ToName(),
+            KeyId = ca.KeyId,
+            Subject = BoundedText.Truncate(ca.Subject, MaxSubjectLength),
+            NotAfter = ca.NotAfter,
+        };
 
     static IEnumerable<CertificateStatus?> Certificates(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
         var issuer = diagnosis.View.Spec.Issuer(side);
-        if (issuer.Provided is not null)
-            return ProvidedCertificates
-                .Names(issuer, side)
-                .Select(name => ToStatus(view.Tls.ExternalSecrets.GetValueOrDefault(name)));
+        var secrets = DesiredCertificate.All(diagnosis, side).Select(desired => desired.Secret).ToList();
+        if (!issuer.IsSelfSigned)
+        {
+            var sources = issuer.Provided is null
+                ? secrets.Select(SecretNames.Issued)
+                : ProvidedCertificates.Names(issuer, side);
+            // Copies are intentionally overdue while a rotation is waiting for clients.
+            var isHeld = view.Status.Rotation(side)?.Phase == RotationStatus.WaitingForClients;
+            return sources
+                .Select(source => view.Tls.ExternalSecrets.GetValueOrDefault(source))
+                .Concat(isHeld ? [] : secrets.Select(view.Copy))
+                .Select(ToStatus);
+        }
+
         var name = SecretNames.CA(view.Name, side);
-        var ca = issuer.IsSelfSigned ? CertificateAuthority.Read(view.Secret(name)) : null;
+        var ca = CertificateAuthority.Read(view.Secret(name));
         // Omit the CA while its rotation is waiting for clients. Its renewal is intentionally overdue in that phase,
         // and a separate alert covers that case.
         var waits = view.Status.Rotation(side)?.Phase == RotationStatus.WaitingForClients;
-        return DesiredCertificate
-            .All(diagnosis, side)
-            .Select(desired => ToStatus(view.Issued(side, desired.Secret)))
-            .Append(ToStatus(name, waits ? null : ca?.Current));
+        return secrets.Select(view.Secret).Select(ToStatus).Append(ToStatus(name, waits ? null : ca?.Current));
     }
 
     static CertificateStatus? ToStatus(V1Secret? secret) =>

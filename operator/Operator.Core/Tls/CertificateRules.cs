@@ -27,23 +27,33 @@ static class CertificateRules
         Decision.Execute? rejected = null;
         foreach (var side in TlsSides.All)
         {
-            var decision = view.Spec.Issuer(side) switch
+            foreach (var decision in Decide(diagnosis, side))
             {
-                { IsSelfSigned: true } => ReconcileSide(diagnosis, side),
-                { CertManager: not null } when ManagedCertificates.Next(diagnosis, side) is { } next => next,
-                _ => Await(diagnosis, side),
-            };
-            if (decision is Decision.Execute execute && view.IsRejected(execute.Step))
-                rejected ??= execute;
-            else if (decision is Decision.Execute or Decision.Halt)
-                return decision;
-            else
-                waiting ??= decision;
+                if (decision is Decision.Execute execute && view.IsRejected(execute.Step))
+                    rejected ??= execute;
+                // A rejected step may be the cause of a halt, and must be retried.
+                else if (decision is Decision.Execute || (decision is Decision.Halt && rejected is null))
+                    return decision;
+                else
+                    waiting ??= decision;
+            }
         }
 
         if (CertificateDelivery.TriggerSync(diagnosis) is { } sync && !view.IsRejected(sync.Step))
             return sync;
+        if (HandshakeFailure.Describe(diagnosis) is { } failure)
+            waiting ??= new Decision.Decline(TlsReasons.HandshakeFailed, failure);
         return rejected ?? waiting;
+    }
+
+    /// <summary>Returns the decisions for the client or peer certificates, most important first.</summary>
+    static IEnumerable<Decision?> Decide(Diagnosis diagnosis, TlsSide side)
+    {
+        var issuer = diagnosis.View.Spec.Issuer(side);
+        if (issuer.CertManager is not null)
+            yield return ManagedCertificates.Next(diagnosis, side);
+        yield return issuer.IsSelfSigned ? ReconcileSide(diagnosis, side) : ExternalRotation.Reconcile(diagnosis, side);
+        yield return Await(diagnosis, side);
     }
 
     static Decision? ReconcileSide(Diagnosis diagnosis, TlsSide side)
@@ -52,7 +62,7 @@ static class CertificateRules
         var secret = view.Secret(SecretNames.CA(view.Name, side));
         if (CertificateAuthority.Read(secret) is not { } ca)
             return CreateOrRecoverCA(diagnosis, side, secret);
-        if (CARotation.Begin(diagnosis, side, ca) is { } begin)
+        if ((CARotation.Distrust(view, side, ca) ?? CARotation.Begin(diagnosis, side, ca)) is { } begin)
             return begin;
         return Issue(diagnosis, side, ca)
             ?? AwaitSecretDeletion(diagnosis, side)
@@ -92,10 +102,11 @@ static class CertificateRules
     static Decision.Execute? Issue(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca)
     {
         var all = DesiredCertificate.IssuedByOperator(diagnosis, side);
-        return diagnosis.View.NextStep(all.Select(desired => Issue(diagnosis, side, ca, desired)).OfType<Step>());
+        var bundle = TrustBundle.ForSelfSigned(diagnosis, side, ca);
+        return diagnosis.View.NextStep(all.Select(desired => Issue(diagnosis, ca, bundle, desired)).OfType<Step>());
     }
 
-    static Step? Issue(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca, DesiredCertificate desired)
+    static Step? Issue(Diagnosis diagnosis, CertificateAuthority ca, string bundle, DesiredCertificate desired)
     {
         var view = diagnosis.View;
         var secret = view.Secret(desired.Secret);
@@ -103,24 +114,17 @@ static class CertificateRules
         // with the same name would therefore block issuance forever.
         if (
             view.Tls.ExternalSecrets.GetValueOrDefault(desired.Secret) is { } left
-            && ManagedCertificates.IsManagedFor(left, desired.Secret)
+            && ManagedCertificates.IsIssued(left)
         )
             return left.Metadata.DeletionTimestamp is null ? new DeleteSecret(desired.Secret, left.Metadata.Uid) : null;
         var leaf = CertificateSecret.Leaf(secret);
         var signer = Signer(diagnosis, desired, leaf, ca);
         if (FindProblem(leaf, signer, desired.Names, view.ObservedAt) is { } problem && signer.KeyPem is not null)
-            return new IssueCertificate(desired, signer, ca.Bundle, problem) { IsRenewal = leaf is not null };
-        return leaf is null || OwnedSecret.Text(secret!, CertificateSecret.CAEntry) == ca.Bundle
+            return new IssueCertificate(desired, signer, bundle, problem) { IsRenewal = leaf is not null };
+        return leaf is null || OwnedSecret.Text(secret!, CertificateSecret.CAEntry) == bundle
             ? null
             : new Step.Apply(
-                CertificateSecret.ForLeaf(
-                    view.Cluster,
-                    desired.Secret,
-                    leaf.Pem,
-                    leaf.KeyPem!,
-                    ca.Bundle,
-                    view.ObservedAt
-                )
+                CertificateSecret.ForLeaf(view.Cluster, desired.Secret, leaf.Pem, leaf.KeyPem!, bundle, view.ObservedAt)
             );
     }
 
@@ -178,7 +182,8 @@ static class CertificateRules
             .Select(desired => diagnosis.View.Secret(desired.Secret))
             .OfType<V1Secret>()
             .All(secret =>
-                OwnedSecret.Text(secret, CertificateSecret.CAEntry) == ca.Bundle
+                OwnedSecret.Text(secret, CertificateSecret.CAEntry)?.StartsWith(ca.Bundle, StringComparison.Ordinal)
+                    == true
                 && !(diagnosis.View.ObservedAt - CertificateSecret.UpdatedAt(secret) < SecretPropagationDelay)
             );
 
@@ -210,16 +215,20 @@ static class CertificateRules
             : new Decision.Halt(problem.Reason, problem.Message);
 
     /// <summary>
-    /// Returns the reason and message of a problem with user-provided or cert-manager certificates. Returns <c>null</c>
-    /// if they are valid or the operator issues the certificates.
+    /// Returns the reason and message of a problem with the user's trust bundle, or with user-provided or cert-manager
+    /// certificates. Returns <c>null</c> if there is none.
     /// </summary>
-    public static (Reason Reason, string Message)? FindProblem(Diagnosis diagnosis, TlsSide side) =>
-        diagnosis.View.Spec.Issuer(side) switch
-        {
-            { Provided: not null } => ProvidedCertificates.FindProblem(diagnosis, side),
-            { CertManager: not null } => ManagedCertificates.FindProblem(diagnosis, side),
-            _ => null,
-        };
+    public static (Reason Reason, string Message)? FindProblem(Diagnosis diagnosis, TlsSide side)
+    {
+        var issuer = diagnosis.View.Spec.Issuer(side);
+        var problem = diagnosis.View.TrustBundle(side).Problem;
+        if (issuer.IsSelfSigned)
+            return problem;
+        problem ??= issuer.Provided is null
+            ? ManagedCertificates.FindProblem(diagnosis, side)
+            : ProvidedCertificates.FindProblem(diagnosis, side);
+        return problem ?? CertificateCopies.Read(diagnosis, side).Problem;
+    }
 
     /// <summary>
     /// Returns why a recreated pod would fail because a certificate Secret is missing or invalid, or <c>null</c> if
@@ -230,7 +239,10 @@ static class CertificateRules
         var view = diagnosis.View;
         foreach (var side in TlsSides.All)
         {
-            if (view.MemberCertificate(member.Name, side) is not { } secret)
+            var secret = view.MemberCertificate(member.Name, side);
+            if (secret is null && FindProblem(diagnosis, side) is { } cause)
+                return (cause.Reason, $"{member.Name} is not restarted: {cause.Message}");
+            if (secret is null)
                 return (
                     Reason.SecretMissing,
                     $"{member.Name} is not restarted, because the Secret of its {side.ToName()} certificate does not"
@@ -239,7 +251,7 @@ static class CertificateRules
             if (
                 !view.Spec.Issuer(side).IsSelfSigned
                 && (
-                    CertificateValidation.Validate(secret, view.ObservedAt, isServer: true)
+                    CertificateValidation.Validate(view, side, secret, isServer: true)
                     ?? ProvidedCertificates.CheckHosts(secret, [member.Name.Host(view.Namespace)])
                 )
                     is { } problem
@@ -270,7 +282,7 @@ static class CertificateRules
             .Secrets.Where(secret => view.Owns(secret) && IsLeftover(secret))
             .Concat(
                 view.Tls.ExternalSecrets.Values.Where(secret =>
-                    IsLeftover(secret) && ManagedCertificates.IsManagedFor(secret, secret.Metadata.Name)
+                    IsLeftover(secret) && ManagedCertificates.IsIssued(secret)
                 )
             )
             .Select(secret => new DeleteSecret(secret.Metadata.Name, secret.Metadata.Uid));

@@ -1,3 +1,4 @@
+using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
 
@@ -44,6 +45,14 @@ public sealed record IssueCertificate(DesiredCertificate Desired, Certificate Si
 /// <param name="Contents">The fingerprint of the Secrets, which is set as a pod annotation.</param>
 public sealed record RefreshPod(string Pod, string Uid, string Contents)
     : Step.CertificateChange($"refreshing the certificates of pod {Pod}");
+
+/// <summary>Makes the operator the owner of a Secret that cert-manager no longer maintains.</summary>
+/// <param name="Metadata">The name of the Secret, and the labels, annotations and owners to set.</param>
+public sealed record TakeOverSecret(string Uid, V1ObjectMeta Metadata)
+    : Step.CertificateChange($"taking over Secret {Metadata.Name}")
+{
+    public override string ToString() => $"TakeOverSecret {Metadata.Name}";
+}
 
 public sealed record DeleteSecret(string Secret, string Uid) : Step.CertificateChange($"deleting Secret {Secret}");
 

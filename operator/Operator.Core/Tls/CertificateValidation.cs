@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Formats.Asn1;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -10,25 +11,22 @@ using Store.Tls;
 namespace Operator.Core.Tls;
 
 /// <summary>
-/// Validates the Secret of an externally issued certificate before a member is restarted with it. The checks are the
-/// same as those in the store.
+/// Validates the Secret of an externally issued certificate before it is copied, and before a member is restarted
+/// with it. The checks are the same as those in the store.
 /// </summary>
 static class CertificateValidation
 {
-    static readonly string[] Entries =
-    [
-        CertificateSecret.CertificateEntry,
-        CertificateSecret.KeyEntry,
-        CertificateSecret.CAEntry,
-    ];
-
     /// <summary>
-    /// Caches validation results per Secret, because signature checks are expensive and a reconcile validates each
-    /// Secret several times. A cached result expires as soon as any certificate in the Secret becomes valid or expires.
+    /// Caches validation results per certificate, because signature checks are expensive and a reconcile validates each
+    /// one several times. A cached result expires as soon as any certificate involved becomes valid or expires.
     /// </summary>
-    static readonly ConditionalWeakTable<V1Secret, ConcurrentDictionary<bool, CachedResult>> Cache = [];
+    static readonly ConditionalWeakTable<
+        Certificate,
+        ConcurrentDictionary<(string Trusted, bool IsServer), CachedResult>
+    > Cache = [];
 
-    sealed record CachedResult(string? Error, DateTime From, DateTime Until);
+    /// <param name="CA">The trusted CA at which the chain ends, or <c>null</c> if there is an error.</param>
+    sealed record CachedResult(string? Error, TrustedCA? CA, DateTime From, DateTime Until);
 
     /// <summary>
     /// Returns the reason and message of a validation error, or <c>null</c> if members and clients would accept the
@@ -37,10 +35,21 @@ static class CertificateValidation
     /// <param name="isServer">
     /// Whether the certificate must be valid for server authentication as well as client authentication.
     /// </param>
-    public static (Reason Reason, string Message)? Validate(V1Secret secret, DateTime now, bool isServer)
+    public static (Reason Reason, string Message)? Validate(
+        ClusterView view,
+        TlsSide side,
+        V1Secret secret,
+        bool isServer
+    )
     {
-        var name = secret.Metadata.Name;
-        if (Entries.FirstOrDefault(entry => OwnedSecret.Text(secret, entry) is null) is { } missing)
+        var (name, now, added) = (secret.Metadata.Name, view.ObservedAt, view.TrustBundle(side).CAs);
+        string[] required =
+        [
+            CertificateSecret.CertificateEntry,
+            CertificateSecret.KeyEntry,
+            .. added.Count == 0 ? [CertificateSecret.CAEntry] : Array.Empty<string>(),
+        ];
+        if (required.FirstOrDefault(entry => OwnedSecret.Text(secret, entry) is null) is { } missing)
             return (
                 Reason.SecretInvalid,
                 $"Secret {name} has no {missing}; it must contain tls.crt, tls.key and ca.crt in PEM format"
@@ -50,7 +59,7 @@ static class CertificateValidation
                 Reason.SecretInvalid,
                 $"tls.crt in Secret {name} is not a PEM certificate, or contains a malformed certificate"
             );
-        if (Certificate.Read(secret, CertificateSecret.CAEntry, keyEntry: null) is null)
+        if (OwnedSecret.Text(secret, CertificateSecret.CAEntry) is not null && TrustedCA.In(secret).Count == 0)
             return (
                 Reason.SecretInvalid,
                 $"ca.crt in Secret {name} is not a PEM certificate, or contains a malformed certificate"
@@ -68,17 +77,31 @@ static class CertificateValidation
                 TlsReasons.CertificateUntrusted,
                 $"the certificate in Secret {name} is not valid before {leaf.NotBefore:u}"
             );
-        var results = Cache.GetOrCreateValue(secret);
-        if (results.GetValueOrDefault(isServer) is not { } result || now < result.From || now >= result.Until)
-            results[isServer] = result = ValidateChain(
-                leaf.Pem,
-                OwnedSecret.Text(secret, CertificateSecret.CAEntry)!,
-                now,
-                isServer
+        var result = ValidateCached(leaf, TrustedCA.Join([.. TrustedCA.In(secret), .. added]), now, isServer);
+        if (result.CA is { } ca && view.IsDistrusted(ca.KeyId))
+            return (
+                TlsReasons.CertificateUntrusted,
+                $"the certificate in Secret {name} is from a CA in spec.tls.distrustedCAs; issue it from another CA"
             );
         return result.Error is { } error
             ? (TlsReasons.CertificateUntrusted, $"the certificate in Secret {name} {error}")
             : null;
+    }
+
+    /// <summary>Returns the trusted CA of a valid certificate, or <c>null</c> if the certificate is invalid.</summary>
+    public static TrustedCA? FindCA(Certificate leaf, string trusted, DateTime now) =>
+        ValidateCached(leaf, trusted, now, isServer: false).CA;
+
+    static CachedResult ValidateCached(Certificate leaf, string trusted, DateTime now, bool isServer)
+    {
+        var results = Cache.GetOrCreateValue(leaf);
+        if (
+            results.GetValueOrDefault((trusted, isServer)) is not { } result
+            || now < result.From
+            || now >= result.Until
+        )
+            results[(trusted, isServer)] = result = ValidateChain(leaf.Pem, trusted, now, isServer);
+        return result;
     }
 
     /// <summary>
@@ -99,16 +122,20 @@ static class CertificateValidation
                     new[] { certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime() }
                 )
                 .ToList();
+            var verdict = Verify(presented, trusted, now, isServer);
             return new CachedResult(
-                DescribeChainError(presented, trusted, now, isServer),
+                Describe(verdict, isServer)
+                    ?? (PresentedChain.FindProblem(presented) is { } problem ? $"cannot be used: {problem}" : null),
+                verdict.IsTrusted ? TrustedCA.From(verdict.Path[^1]) : null,
                 dates.Where(date => date <= now).DefaultIfEmpty(DateTime.MinValue).Max(),
                 dates.Where(date => date > now).DefaultIfEmpty(DateTime.MaxValue).Min()
             );
         }
-        catch (Exception failure) when (failure is PemException or CryptographicException)
+        catch (Exception failure) when (failure is PemException or CryptographicException or AsnContentException)
         {
             return new CachedResult(
                 $"cannot be parsed completely: {failure.Message}",
+                CA: null,
                 DateTime.MinValue,
                 DateTime.MaxValue
             );
@@ -120,7 +147,7 @@ static class CertificateValidation
         }
     }
 
-    static string? DescribeChainError(
+    static ChainResult Verify(
         X509Certificate2Collection presented,
         X509Certificate2Collection trusted,
         DateTime now,
@@ -133,8 +160,11 @@ static class CertificateValidation
         var policy = ChainValidator.Policy(trusted, purposes);
         policy.VerificationTime = now;
         policy.ExtraStore.AddRange(presented);
-        var verdict = ChainValidator.Validate(presented[0], policy, trusted);
-        return verdict.Error switch
+        return ChainValidator.Validate(presented[0], policy, trusted);
+    }
+
+    static string? Describe(ChainResult verdict, bool isServer) =>
+        verdict.Error switch
         {
             ChainError.None => null,
             ChainError.Untrusted =>
@@ -145,5 +175,4 @@ static class CertificateValidation
                     + $" allow this or be absent",
             _ => $"would be rejected by the members: {verdict.Reason}",
         };
-    }
 }

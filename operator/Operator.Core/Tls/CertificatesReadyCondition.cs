@@ -4,8 +4,8 @@ using Operator.Core.Model;
 namespace Operator.Core.Tls;
 
 /// <summary>
-/// Computes the CertificatesReady condition, which is True if every certificate exists and is valid. The reason reports
-/// any change in progress.
+/// Computes the CertificatesReady condition, which is True if every certificate exists and is valid, and the operator's
+/// handshakes with the members succeed. The reason reports any change in progress.
 /// </summary>
 static class CertificatesReadyCondition
 {
@@ -34,6 +34,18 @@ static class CertificatesReadyCondition
                 );
         }
 
+        foreach (var secret in view.Tls.LinkSecrets)
+        {
+            if (CertificateSecret.Leaf(secret) is { } leaf && leaf.NotAfter <= view.ObservedAt)
+                return ConditionValue.False(
+                    TlsReasons.CertificateExpired,
+                    $"the certificate in Secret {secret.Metadata.Name}, which the members use for replication, expired"
+                        + $" at {leaf.NotAfter:u}; replace it with a current client certificate of the other cluster"
+                );
+        }
+
+        if (HandshakeFailure.Describe(diagnosis) is { } failure)
+            return ConditionValue.False(TlsReasons.HandshakeFailed, failure);
         foreach (var side in TlsSides.All)
         {
             if (view.Status.Rotation(side) is { Phase: RotationStatus.WaitingForClients } waiting)
@@ -55,9 +67,20 @@ static class CertificatesReadyCondition
                 );
         }
 
+        if (HandshakeFailure.FindSilent(diagnosis) is { } silent)
+            return ConditionValue.Unknown(
+                TlsReasons.HandshakePending,
+                $"the certificates in the Secrets are valid, but {silent} does not respond to a TLS handshake; check"
+                    + " its node and the NetworkPolicies between the operator and the member"
+            );
         var omitted = diagnosis.Members.Select(member => CertificateNames.DescribeOmittedName(view, member.Name));
         if (omitted.OfType<string>().FirstOrDefault() is { } name)
             return ConditionValue.True(TlsReasons.CertificateNameDenied, name);
-        return ConditionValue.True(TlsReasons.CertificatesIssued, "all certificates are valid");
+        return ConditionValue.True(
+            TlsReasons.CertificatesIssued,
+            diagnosis.Members.FirstOrDefault(member => member is { Report: null, AccessError: null }) is { } down
+                ? $"the certificates in the Secrets are valid; the operator has no connection to {down.Name}"
+                : "all certificates are valid"
+        );
     }
 }

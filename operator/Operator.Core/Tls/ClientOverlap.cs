@@ -16,25 +16,46 @@ static class ClientOverlap
     /// <summary>How long kubelets may take to update the applications' Secret in running pods.</summary>
     static readonly TimeSpan SecretPropagationDelay = TimeSpan.FromMinutes(2);
 
-    public static bool IsOver(ClusterView view, RotationStatus rotation, CertificateAuthority ca)
+    public static bool IsOver(ClusterView view, RotationStatus rotation, CertificateAuthority ca) =>
+        view.ObservedAt >= Deadline(view, ca) || IsOver(view, rotation, End(view, ca));
+
+    public static bool IsOver(ClusterView view, RotationStatus rotation, DateTime end)
     {
         var applications = view.Secret(SecretNames.Applications(view.Name));
         var isDelivered =
             applications is null
             || !(view.ObservedAt - CertificateSecret.UpdatedAt(applications) < SecretPropagationDelay);
-        return view.ObservedAt >= (isDelivered ? End(view, ca) : Deadline(view, ca))
+        return (isDelivered && view.ObservedAt >= end)
             || view.Cluster.GetAnnotation(Annotations.ConfirmCARotation) == rotation.Replaces
             || ClientModes.Running(view).Append(view.Spec.Tls.Client.Mode).All(mode => mode == ClientTlsSpec.Plaintext);
     }
 
     public static DateTime End(ClusterView view, CertificateAuthority ca) =>
-        new[] { ca.Next!.IssuedAt.AddSeconds(view.Spec.Tls.CAOverlapSeconds), Deadline(view, ca) }.Min();
+        End(view, ca.Next!.IssuedAt, Deadline(view, ca));
 
-    public static string Instructions(ClusterView view, RotationStatus rotation) =>
-        $"the client CA is being rotated, and clients that trust only the old CA will stop working at"
-        + $" {rotation.OverlapEndsAt:u}. Restart all clients with the current Secret"
-        + $" {SecretNames.Applications(view.Name)}, then run 'kubectl annotate storecluster {view.Name} -n"
-        + $" {view.Namespace} --overwrite {Annotations.ConfirmCARotation}={rotation.Replaces}'";
+    /// <summary>
+    /// Returns the end of the overlap. Other sites are clients too, and only the user knows whether they have the new
+    /// CA, so a cluster with sites waits for as long as it can.
+    /// </summary>
+    public static DateTime End(ClusterView view, DateTime start, DateTime deadline) =>
+        HasSites(view) ? deadline : new[] { start.AddSeconds(view.Spec.Tls.CAOverlapSeconds), deadline }.Min();
+
+    /// <summary>Returns the start of the last twelfth of a certificate's lifetime.</summary>
+    public static DateTime LastUse(DateTime notBefore, DateTime notAfter) =>
+        notAfter.AddSeconds(-Math.Floor((notAfter - notBefore).TotalSeconds / 12));
+
+    public static string Instructions(ClusterView view, RotationStatus rotation)
+    {
+        var restart = view.Spec.Issuer(TlsSide.Client).Provided is null
+            ? $"Restart all clients with the current Secret {SecretNames.Applications(view.Name)}"
+            : "Restart all clients with both CAs and with certificates from the new one";
+        var sites = HasSites(view) ? ", update the Secret in spec.replication.tlsSecretRef at every other site" : "";
+        return $"the client CA is being rotated, and clients that trust only the old CA will stop working at"
+            + $" {rotation.OverlapEndsAt:u}. {restart}{sites}, then run 'kubectl annotate storecluster {view.Name} -n"
+            + $" {view.Namespace} --overwrite {Annotations.ConfirmCARotation}={rotation.Replaces}'";
+    }
+
+    static bool HasSites(ClusterView view) => view.Spec.Replication?.Sites is not null;
 
     /// <summary>
     /// Returns the latest time at which the overlap can end. The last twelfth of the lifetime of each non-renewable
@@ -52,6 +73,6 @@ static class ClientOverlap
             .OfType<Certificate>()
             .Where(leaf => old.KeyPem is null && leaf.IssuerKeyId == old.KeyId)
             .Append(old)
-            .Min(last => last.NotAfter.AddSeconds(-Math.Floor((last.NotAfter - last.NotBefore).TotalSeconds / 12)));
+            .Min(last => LastUse(last.NotBefore, last.NotAfter));
     }
 }

@@ -8,7 +8,11 @@ namespace Operator.Core.Tls;
 /// member presented a certificate.
 /// </param>
 /// <param name="AcceptsNext">Whether the member accepted a certificate from the next CA.</param>
-public sealed record Handshake(string? Serial, bool AcceptsNext);
+public sealed record Handshake(string? Serial, bool AcceptsNext)
+{
+    /// <summary>The TLS error, if any. That a member does not accept the next CA yet is not an error.</summary>
+    public string? Error { get; init; }
+}
 
 /// <summary>
 /// A TLS handshake that the operator must perform to learn which certificate a member presents or trusts.
@@ -18,8 +22,10 @@ public sealed record HandshakeRequest(MemberName Member, TlsSide Side, bool UseN
 {
     /// <summary>
     /// Returns the handshakes that the operator must perform. Handshakes are needed while a new CA is being announced,
-    /// and until each member has presented its current certificate. No handshakes are needed in the steady state.
+    /// until each member has presented its current certificate, and while a TLS error could explain a member's state.
+    /// No handshakes are needed in the steady state.
     /// </summary>
+    /// <param name="view">The cluster view, including the members' reports.</param>
     public static IEnumerable<HandshakeRequest> Required(ClusterView view)
     {
         foreach (var side in TlsSides.All)
@@ -31,10 +37,32 @@ public sealed record HandshakeRequest(MemberName Member, TlsSide Side, bool UseN
                     MemberName.FromPodName(view.Name, pod.Metadata.Name) is { } member
                     && pod.Status is { Phase: "Running", PodIP.Length: > 0 }
                     && ClientModes.ServesTls(pod, side)
-                    && (announcing || !CertificateReport.IsLoaded(view, member, side))
+                    && (announcing || !CertificateReport.IsLoaded(view, member, side) || IsCutOff(view, member, side))
                 )
                     yield return new HandshakeRequest(member, side, announcing);
             }
         }
     }
+
+    /// <summary>Returns the credentials to present. A member must accept all of them.</summary>
+    /// <remarks>The operator has no peer certificate of its own, so it presents that of a member.</remarks>
+    public static IEnumerable<(Certificate Leaf, string Trusted)> Credentials(
+        ClusterView view,
+        TlsSide side,
+        bool useNextCA
+    )
+    {
+        var secret = side == TlsSide.Client ? view.OperatorCertificate : view.AnyMemberCertificate(side);
+        var trusted = side == TlsSide.Client ? view.OperatorTrust : OwnedSecret.Text(secret, CertificateSecret.CAEntry);
+        if (trusted is null)
+            return [];
+        if (useNextCA)
+            return ExternalRotation.Announced(view, side).Select(announced => (announced, trusted));
+        return CertificateSecret.Leaf(secret) is { KeyPem: not null } leaf ? [(leaf, trusted)] : [];
+    }
+
+    static bool IsCutOff(ClusterView view, MemberName member, TlsSide side) =>
+        side == TlsSide.Client
+            ? !view.Reports.ContainsKey(member) && !view.Rejections.ContainsKey(member) && !view.IsRetired(member)
+            : view.Reports.GetValueOrDefault(member) is { Leader: 0 };
 }

@@ -7,8 +7,8 @@ using Operator.Core.Model;
 namespace Operator.Core.Tls;
 
 /// <summary>
-/// Manages certificates that cert-manager issues. The operator creates Certificate objects and reads the resulting
-/// Secrets.
+/// Manages certificates that cert-manager issues. The operator creates Certificate objects, and the resulting
+/// Secrets are the sources of the <see cref="CertificateCopies"/>.
 /// </summary>
 public static class ManagedCertificates
 {
@@ -25,15 +25,6 @@ public static class ManagedCertificates
         var view = diagnosis.View;
         if (view.Tls.CertificatesError is not null)
             return null;
-        // Delete Secrets that were left by a selfSigned issuer. Otherwise, cert-manager would write to Secrets that the
-        // operator still considers its own.
-        var former = DesiredCertificate
-            .All(diagnosis, side)
-            .Select(desired => view.Secret(desired.Secret)?.Metadata)
-            .Where(secret => secret is { DeletionTimestamp: null })
-            .Select(secret => new DeleteSecret(secret!.Name, secret.Uid));
-        if (view.NextStep(former) is { } delete)
-            return delete;
         string? waiting = null;
         var missing = DesiredCertificate
             .All(diagnosis, side)
@@ -46,25 +37,35 @@ public static class ManagedCertificates
             var rendered = Build(view.Cluster, desired);
             var existing = view.Tls.Certificates.First(item => item.Metadata.Name == rendered.Metadata.Name);
             if (ChildObject.Ensure(rendered, [existing]) is { } apply)
-                return waiting is null || Drift.HasDrifted(existing)
+                return
+                    waiting is null
+                    || Drift.HasDrifted(existing)
+                    || existing.Spec.SecretName != rendered.Spec.SecretName
                     ? apply
                     : new Decision.Decline(
                         TlsReasons.CertificateNotLoaded,
                         $"{waiting}; Certificate {desired.Secret} will be updated afterwards"
                     );
-            waiting ??= Pending(desired, existing, view.Tls.ExternalSecrets.GetValueOrDefault(desired.Secret))
-                ?? NotLoaded(diagnosis, desired);
+            waiting ??= Pending(desired, existing, Source(view, desired)) ?? NotLoaded(diagnosis, desired);
         }
 
         return null;
     }
 
+    static V1Secret? Source(ClusterView view, DesiredCertificate desired) =>
+        view.Tls.ExternalSecrets.GetValueOrDefault(SecretNames.Issued(desired.Secret));
+
     static string? NotLoaded(Diagnosis diagnosis, DesiredCertificate desired) =>
         desired.Member is { } name
         && diagnosis.Find(name.ToString()) is { Pod: not null }
-        && !CertificateReport.IsLoaded(diagnosis.View, name, desired.Side)
+        && (!CertificateReport.IsLoaded(diagnosis.View, name, desired.Side) || !IsCopied(diagnosis.View, desired))
             ? $"{name} does not present the {desired.Side.ToName()} certificate from Secret {desired.Secret} yet"
             : null;
+
+    /// <summary>Returns whether the copy is current, or a CA rotation is holding it back.</summary>
+    static bool IsCopied(ClusterView view, DesiredCertificate desired) =>
+        view.Status.Rotation(desired.Side) is not null
+        || CertificateSecret.Leaf(view.Copy(desired.Secret))?.Pem == CertificateSecret.Leaf(Source(view, desired))?.Pem;
 
     /// <summary>
     /// Returns why cert-manager has not issued the current version of a Certificate, or <c>null</c> if it has.
@@ -93,7 +94,7 @@ public static class ManagedCertificates
             return (rejected.Reason, $"spec.tls.{side.ToName()}.issuer.certManager: {rejected.Message}");
         foreach (var desired in DesiredCertificate.All(diagnosis, side))
         {
-            var secret = view.Tls.ExternalSecrets.GetValueOrDefault(desired.Secret);
+            var secret = Source(view, desired);
             var pending = Pending(
                 desired,
                 view.Tls.Certificates.FirstOrDefault(item => item.Metadata.Name == desired.Secret),
@@ -101,15 +102,14 @@ public static class ManagedCertificates
             );
             if (pending is not null && CertificateSecret.Leaf(secret) is null)
                 return (TlsReasons.CertificatePending, pending);
-            if (OwnedSecret.Text(secret, CertificateSecret.CAEntry) is null)
+            if (OwnedSecret.Text(secret, CertificateSecret.CAEntry) is null && view.Spec.TrustBundle(side) is null)
                 return (
                     Reason.SecretInvalid,
-                    $"Secret {desired.Secret} has no ca.crt; its issuer does not provide a CA certificate and cannot be"
-                        + $" used for a StoreCluster"
+                    $"Secret {secret!.Name()} has no ca.crt; its issuer does not provide a CA certificate, so set"
+                        + $" spec.tls.{side.ToName()}.trustBundle"
                 );
             if (
-                CertificateValidation.Validate(secret!, view.ObservedAt, isServer: desired.Member is not null) is
-                { } problem
+                CertificateValidation.Validate(view, side, secret!, isServer: desired.Member is not null) is { } problem
             )
                 return (problem.Reason, pending is null ? problem.Message : $"{problem.Message}; {pending}");
             if (pending is not null)
@@ -119,9 +119,9 @@ public static class ManagedCertificates
         return null;
     }
 
-    /// <summary>Returns whether cert-manager maintains this Secret for the named Certificate.</summary>
-    internal static bool IsManagedFor(V1Secret secret, string certificate) =>
-        secret.GetAnnotation(NameAnnotation) == certificate;
+    /// <summary>Returns whether cert-manager has written this Secret for one of the operator's Certificates.</summary>
+    internal static bool IsIssued(V1Secret secret) =>
+        secret.GetAnnotation(NameAnnotation) == SecretNames.WithoutIssuedSuffix(secret.Name());
 
     public static ManagedCertificate Build(StoreCluster cluster, DesiredCertificate desired)
     {
@@ -134,7 +134,7 @@ public static class ManagedCertificates
                 Metadata = new V1ObjectMeta { Name = desired.Secret },
                 Spec = new ManagedCertificateSpec
                 {
-                    SecretName = desired.Secret,
+                    SecretName = SecretNames.Issued(desired.Secret),
                     SecretTemplate = new ManagedSecretTemplate
                     {
                         Labels = UserLabels.Merge(

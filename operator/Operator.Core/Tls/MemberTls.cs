@@ -33,23 +33,9 @@ static class MemberTls
     /// </summary>
     public static V1VolumeMount Mount(TlsSide side) => PodVolumes.ReadOnly(Volume(side), DirectoryPath(side));
 
-    /// <summary>
-    /// Returns the volumes that are specific to one member. Unless the user provides the certificates, each member has
-    /// its own keys.
-    /// </summary>
-    public static IEnumerable<V1Volume> Volumes(StoreClusterSpec spec, MemberName member) =>
-        TlsSides
-            .All.Where(side => spec.Issuer(side).Provided is null)
-            .Select(side => Mounted(side, SecretNames.Member(member, side)));
-
-    /// <summary>
-    /// Returns the volumes of user-provided certificates, which all members share. Changing a Secret's name changes the
-    /// pod template, but changing its contents does not.
-    /// </summary>
-    public static IEnumerable<V1Volume> SharedVolumes(StoreClusterSpec spec) =>
-        from side in TlsSides.All
-        where spec.Issuer(side).Provided is not null
-        select Mounted(side, spec.Issuer(side).Provided!.Member.Name);
+    /// <summary>Returns a member's volumes. The operator maintains their Secrets, whatever the issuer.</summary>
+    public static IEnumerable<V1Volume> Volumes(MemberName member) =>
+        TlsSides.All.Select(side => Mounted(side, SecretNames.Member(member, side)));
 
     static V1Volume Mounted(TlsSide side, string secret) =>
         PodVolumes.Secret(

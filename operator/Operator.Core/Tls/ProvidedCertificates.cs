@@ -42,11 +42,7 @@ public static class ProvidedCertificates
                         + $" tls.crt, tls.key and ca.crt"
                 );
             if (
-                CertificateValidation.Validate(
-                    secret,
-                    view.ObservedAt,
-                    isServer: name == issuer.Provided!.Member.Name
-                ) is
+                CertificateValidation.Validate(view, side, secret, isServer: name == issuer.Provided!.Member.Name) is
                 { } problem
             )
                 return problem;

@@ -17,11 +17,10 @@ sealed class TlsFeature : Feature
     {
         pod.Store.Args = [.. pod.Store.Args, .. MemberTls.Arguments(pod.Cluster)];
         pod.Store.VolumeMounts = [.. pod.Store.VolumeMounts, .. TlsSides.All.Select(MemberTls.Mount)];
-        pod.AddVolumes(MemberTls.SharedVolumes(pod.Cluster.Spec));
     }
 
     public override void ConfigureMember(PodBuilder pod, MemberIdentity member) =>
-        pod.AddVolumes(MemberTls.Volumes(pod.Cluster.Spec, member.Name));
+        pod.AddVolumes(MemberTls.Volumes(member.Name));
 
     public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
         Diagnosis diagnosis,

@@ -10,7 +10,8 @@ public static class TlsReasons
     [ReasonInfo(ReasonClass.InProgress)]
     public static readonly Reason CANotTrustedYet = Reason.Named(),
         CARotating = Reason.Named(),
-        CertificateNotLoaded = Reason.Named();
+        CertificateNotLoaded = Reason.Named(),
+        HandshakePending = Reason.Named();
 
     [ReasonInfo(ReasonClass.InProgress, Troubleshooting.Security, GraceSeconds = 300)]
     public static readonly Reason CertificatePending = Reason.Named();
@@ -20,6 +21,9 @@ public static class TlsReasons
 
     [ReasonInfo(ReasonClass.Recovering)]
     public static readonly Reason CAAmbiguous = Reason.Named();
+
+    [ReasonInfo(ReasonClass.Recovering, Troubleshooting.Security, GraceSeconds = 300)]
+    public static readonly Reason HandshakeFailed = Reason.Named();
 
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Security)]
     public static readonly Reason CertificateExpired = Reason.Named(),

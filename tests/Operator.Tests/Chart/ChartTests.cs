@@ -52,14 +52,15 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task A_restricted_installation_accesses_Secrets_only_in_listed_namespaces_and_no_ConfigMaps()
+    public async Task A_restricted_installation_accesses_Secrets_and_ConfigMaps_only_in_listed_namespaces()
     {
         var objects = await RenderAsync("--set", "rbac.secretNamespaces={a,b}");
         var clusterRoles = objects.OfType<V1ClusterRole>().ToList();
-        Assert.DoesNotContain(clusterRoles.SelectMany(role => role.Rules), rule =>
-            rule.Resources.Any(resource => resource is "configmaps" or "*")
+        Assert.DoesNotContain(clusterRoles.SelectMany(role => role.Rules), rule => rule.Resources.Contains("*"));
+        var secrets = Assert.Single(clusterRoles, role =>
+            role.Rules.Any(rule => rule.Resources.Any(resource => resource is "secrets" or "configmaps"))
         );
-        var secrets = Assert.Single(clusterRoles, role => role.Rules.Any(rule => rule.Resources.Contains("secrets")));
+        Assert.Equal(["get"], secrets.Rules.Single(rule => rule.Resources.Contains("configmaps")).Verbs);
         Assert.DoesNotContain(["watch", "update", "*"], secrets.Rules.SelectMany(rule => rule.Verbs).Contains);
         Assert.DoesNotContain(
             secrets.Metadata.Name,

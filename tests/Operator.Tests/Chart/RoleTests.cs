@@ -64,6 +64,7 @@ public sealed partial class RoleTests
         yield return () => RunScenario(Cordon);
         yield return () => RunScenario(Backups);
         yield return () => RunScenario(CertManager);
+        yield return () => RunScenario(TrustBundle);
         yield return () => RunScenario(Changes);
         yield return () => RunScenario(Monitors);
         yield return Tenants;
@@ -122,6 +123,13 @@ public sealed partial class RoleTests
         simulation.RunUntilSettled("orders");
         simulation.Apply("orders", Scenario.Spec(1) with { Tls = tls });
         simulation.RunUntilSettled("orders");
+    }
+
+    static void TrustBundle(Simulation simulation)
+    {
+        var client = new ClientTlsSpec { TrustBundle = new() { ConfigMap = new() { Name = "company" } } };
+        simulation.Apply("orders", Scenario.Spec(1) with { Tls = new() { Client = client } });
+        simulation.Run(TimeSpan.FromSeconds(5));
     }
 
     static void Monitors(Simulation simulation)

@@ -29,7 +29,12 @@ sealed class MountedSecrets(string @namespace, IReadOnlyDictionary<string, strin
         return volumes.Count == 0 ? null : new MountedSecrets(ObjectTable.KeyOf(pod).Namespace, volumes);
     }
 
-    public bool Mounts(string secret) => secrets.Values.Contains(secret, StringComparer.Ordinal);
+    /// <summary>Replaces a file until one of the Secrets changes or the pod is recreated.</summary>
+    public void Overwrite(string volume, string entry, string content)
+    {
+        directories[volume][entry] = content;
+        Version++;
+    }
 
     /// <summary>Returns the content of a file in a volume, or <c>null</c> if the file does not exist.</summary>
     public string? File(string volume, string entry) => directories.GetValueOrDefault(volume)?.GetValueOrDefault(entry);

@@ -18,8 +18,10 @@ sealed class SimulatedCertManager(ObjectTable table, TimeProvider time)
     /// <summary>The time after which a 30-day certificate is renewed.</summary>
     static readonly TimeSpan RenewsAfter = TimeSpan.FromDays(20);
 
-    readonly ExternalCA ca = ExternalCA.Root(time.GetUtcNow().UtcDateTime);
     readonly Dictionary<(string Uid, int Generation), DateTimeOffset> due = [];
+
+    /// <summary>The CA of all issuers. Replacing it does not renew any certificate.</summary>
+    public ExternalCA CA { get; set; } = ExternalCA.Root(time.GetUtcNow().UtcDateTime);
 
     /// <summary>
     /// The error to report for every Certificate instead of issuing it, or <c>null</c> if the issuers are ready.
@@ -62,11 +64,13 @@ sealed class SimulatedCertManager(ObjectTable table, TimeProvider time)
             due[wanted] = time.GetUtcNow();
     }
 
+    public void Renew(string certificate) => Sign(table.Get("certificates", Simulation.Key(certificate))!);
+
     void Sign(JsonObject item)
     {
         var certificate = KubernetesJson.Deserialize<ManagedCertificate>(item.ToJsonString());
         var (spec, key) = (certificate.Spec, ObjectTable.KeyOf(item));
-        var secret = ca.Secret(
+        var secret = CA.Secret(
             spec.SecretName,
             time.GetUtcNow().UtcDateTime,
             [.. spec.DnsNames ?? [], .. spec.IpAddresses ?? []]

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using Operator.Controller.Members;
+using Store.Tls;
 
 namespace Operator.Tests;
 
@@ -41,10 +42,7 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
     long startedAt;
     DateTimeOffset checkAt;
 
-    /// <summary>
-    /// Whether handshake failures are tolerated. Failures are expected while kubelets may still mount an invalid Secret
-    /// that was not written by the operator.
-    /// </summary>
+    /// <summary>Whether handshake failures are tolerated, because a CA is replaced without an overlap.</summary>
     public bool AllowsFailures { get; set; }
 
     /// <summary>
@@ -187,14 +185,10 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
 
     JsonObject? Find(string plural, string name) => table.Get(plural, Simulation.Key(name));
 
-    /// <summary>
-    /// Returns the UID of the StoreCluster that a Secret belongs to. For a cert-manager Secret, the UID comes from the
-    /// owner of its Certificate.
-    /// </summary>
+    /// <summary>Returns the UID of the StoreCluster that a Secret belongs to.</summary>
     string? OwnerOf(JsonObject secret)
     {
-        var owned = secret["metadata"]!["ownerReferences"]
-            ?? Find("certificates", ObjectTable.KeyOf(secret).Name)?["metadata"]!["ownerReferences"];
+        var owned = secret["metadata"]!["ownerReferences"];
         // A retained Secret has no owner.
         var isRetained = secret["metadata"]!["annotations"]?[Core.Model.Annotations.ClusterToken] is not null;
         var cluster = Find("storeclusters", ObjectTable.KeyOf(secret).Name[..^"-client-tls".Length]);
@@ -236,12 +230,9 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
     ValidationResult Validate(X509Certificate2Collection trusted, X509Certificate2 certificate)
     {
         var now = time.GetUtcNow().UtcDateTime;
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.DisableCertificateDownloads = true;
-        chain.ChainPolicy.VerificationTime = now;
-        chain.ChainPolicy.CustomTrustStore.AddRange(trusted);
+        var policy = ChainValidator.Policy(trusted);
+        policy.VerificationTime = now;
+        var chain = ChainValidator.Validate(certificate, policy, trusted);
         var until = trusted
             .Append(certificate)
             .SelectMany(one => new[] { one.NotBefore.ToUniversalTime(), one.NotAfter.ToUniversalTime() })
@@ -249,10 +240,7 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
             .DefaultIfEmpty(DateTime.MaxValue)
             .Min();
         return new ValidationResult(
-            chain.Build(certificate)
-                ? null
-                : $"{certificate.Subject} of {certificate.Issuer}:"
-                    + $" {string.Join("; ", chain.ChainStatus.Select(status => status.StatusInformation.Trim()))}",
+            chain.IsTrusted ? null : $"{certificate.Subject} of {certificate.Issuer}: {chain.Reason}",
             until
         );
     }

@@ -285,6 +285,19 @@ public sealed class CertificateRulesTests
     }
 
     [Fact]
+    public void Certificates_name_the_domain_of_the_Kubernetes_cluster()
+    {
+        var view = new TlsWorld(1).View() with { Platform = new() { ClusterDomain = "k8s.example" } };
+        var issue = Assert.IsType<IssueCertificate>(Planner.Decide(Planner.Diagnose(view)).Step);
+        Assert.Contains("orders.shop.svc.k8s.example", issue.Desired.Names);
+        Assert.All(TlsSides.All.Select(side => CertificateNames.ForMember(view, new("orders", 1), side)), names =>
+        {
+            Assert.Contains("orders-1-0.orders-peers.shop.svc.k8s.example", names);
+            Assert.DoesNotContain(names, name => name.EndsWith("cluster.local", StringComparison.Ordinal));
+        });
+    }
+
+    [Fact]
     public void An_expired_certificate_is_reported_as_expired()
     {
         var world = new TlsWorld(3);

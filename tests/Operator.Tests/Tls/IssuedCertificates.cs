@@ -49,7 +49,24 @@ static class IssuedCertificates
             }
         }
 
-        return (view with { Secrets = secrets }).With(view.Tls with { Handshakes = handshakes });
+        return WithCopies((view with { Secrets = secrets }).With(view.Tls with { Handshakes = handshakes }));
+    }
+
+    /// <summary>Adds or updates the copies of the valid certificates from other issuers.</summary>
+    public static ClusterView WithCopies(ClusterView view)
+    {
+        var copies = (
+            from side in TlsSides.All
+            where !view.Spec.Issuer(side).IsSelfSigned
+            from step in CertificateCopies.Read(Planner.Diagnose(view), side).Writes(view, side)
+            select (V1Secret)((Step.Apply)step).Object
+        ).ToList();
+        return copies.Count == 0
+            ? view
+            : view with
+            {
+                Secrets = [.. copies.UnionBy(view.Secrets, secret => secret.Name())],
+            };
     }
 
     static V1Secret Leaf(StoreCluster cluster, DesiredCertificate desired, CertificateAuthority ca)

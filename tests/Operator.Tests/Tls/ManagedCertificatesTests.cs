@@ -66,7 +66,7 @@ public sealed class ManagedCertificatesTests
         }
 
         Assert.Equal(
-            ["orders-operator-tls", "orders-client-tls", "orders-1-server-tls"],
+            ["orders-operator-tls-issued", "orders-client-tls-issued", "orders-1-server-tls-issued"],
             requested.Select(certificate => certificate.Spec.SecretName)
         );
         Assert.Equal(
@@ -86,7 +86,7 @@ public sealed class ManagedCertificatesTests
             (RuleId.Certificates, TlsReasons.CertificatePending),
             (plan.Rule, Assert.Single(plan.Blocked).Reason)
         );
-        view = view.With(view.Tls with { ExternalSecrets = Secrets(requested) });
+        view = IssuedCertificates.WithCopies(view.With(view.Tls with { ExternalSecrets = Secrets(requested) }));
         Assert.Equal(RuleId.Bootstrap, Planner.Decide(Planner.Diagnose(view)).Rule);
     }
 
@@ -109,7 +109,7 @@ public sealed class ManagedCertificatesTests
                 ),
             }
         );
-        var blocked = Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked);
+        var blocked = Assert.Single(Planner.Decide(Planner.Diagnose(IssuedCertificates.WithCopies(view))).Blocked);
         Assert.Equal((RuleId.Certificates, TlsReasons.CertificatePending), (blocked.Rule, blocked.Reason));
         Assert.Contains("Certificate orders-1-server-tls", blocked.Message, StringComparison.Ordinal);
         Assert.EndsWith(
@@ -123,10 +123,14 @@ public sealed class ManagedCertificatesTests
     public void An_issuer_that_provides_no_CA_certificate_is_rejected()
     {
         var view = Bootstrapped(Tls, out var managed);
-        view.Tls.ExternalSecrets["orders-client-tls"].Data.Remove("ca.crt");
+        view.Tls.ExternalSecrets["orders-client-tls-issued"].Data.Remove("ca.crt");
         var blocked = Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked);
         Assert.Equal(Reason.SecretInvalid, blocked.Reason);
-        Assert.Contains("orders-client-tls has no ca.crt; its issuer", blocked.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "orders-client-tls-issued has no ca.crt; its issuer",
+            blocked.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -162,10 +166,13 @@ public sealed class ManagedCertificatesTests
                     Certificates = [.. managed],
                     ExternalSecrets = new Dictionary<string, V1Secret>(view.Tls.ExternalSecrets)
                     {
-                        [managed[index].Metadata.Name] = Secret(managed[index].Spec),
+                        [managed[index].Spec.SecretName] = Secret(managed[index].Spec),
                     },
                 }
             );
+            var copy = Assert.IsType<Step.Apply>(Planner.Decide(Planner.Diagnose(view)).Step).Object;
+            Assert.Equal(("Secret", $"orders-{number}-server-tls"), (copy.Kind, copy.Name()));
+            view = IssuedCertificates.WithCopies(view);
             // The operator triggers one Secret refresh by the kubelet and then waits.
             var refresh = Assert.IsType<RefreshPod>(Planner.Decide(Planner.Diagnose(view)).Step);
             Assert.Equal($"orders-{number}-0", refresh.Pod);
@@ -226,7 +233,10 @@ public sealed class ManagedCertificatesTests
             Planner.Decide(Planner.Diagnose(view)).Step
         );
         view = view.With(view.Tls with { Certificates = managed });
-        Assert.Equal(new DeleteSecret("orders-9-server-tls", "left"), Planner.Decide(Planner.Diagnose(view)).Step);
+        Assert.Equal(
+            new DeleteSecret("orders-9-server-tls-issued", "left"),
+            Planner.Decide(Planner.Diagnose(view)).Step
+        );
         // The operator keeps a Secret with the same name if cert-manager did not create that Secret.
         leftover.Metadata.Annotations.Clear();
         Assert.Null(Planner.Decide(Planner.Diagnose(view)).Step);
@@ -280,12 +290,9 @@ public sealed class ManagedCertificatesTests
         ];
         foreach (var certificate in managed)
             (certificate.Metadata.Uid, certificate.Metadata.Generation) = (certificate.Metadata.Name, 1);
-        return (world.View() with { Platform = Platform }).With(
-            world.View().Tls with
-            {
-                Certificates = managed,
-                ExternalSecrets = Secrets(managed),
-            }
+        var view = world.View() with { Platform = Platform };
+        return IssuedCertificates.WithCopies(
+            view.With(view.Tls with { Certificates = managed, ExternalSecrets = Secrets(managed) })
         );
     }
 

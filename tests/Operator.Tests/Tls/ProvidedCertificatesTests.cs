@@ -1,10 +1,11 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core;
 using Operator.Core.Model;
 using Operator.Core.Status;
 using Operator.Core.Tls;
-using Operator.Core.Workload;
 using Xunit;
 
 namespace Operator.Tests;
@@ -103,6 +104,20 @@ public sealed class ProvidedCertificatesTests
     }
 
     [Fact]
+    public void A_trusted_certificate_that_members_cannot_present_is_reported_with_the_cause()
+    {
+        using var key = RSA.Create(1024);
+        var request = new CertificateRequest("CN=small", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddDnsName(Wildcard);
+        request.CertificateExtensions.Add(names.Build());
+        using var certificate = request.CreateSelfSigned(new(World.Now), new(World.Now.AddDays(30)));
+        var pem = certificate.ExportCertificatePem();
+        var plan = Bootstrapped().ProvidedSecret(Secret(pem, key.ExportPkcs8PrivateKeyPem(), pem)).Plan();
+        Assert.Contains("RSA key of 1024 bits", Assert.Single(plan.Blocked).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void No_member_is_restarted_with_an_unusable_Secret()
     {
         World Outdated() => Bootstrapped().Member(2, member => member.PodImage = "localhost/store:old");
@@ -127,41 +142,29 @@ public sealed class ProvidedCertificatesTests
     }
 
     [Fact]
-    public void All_members_mount_the_same_Secret_and_renaming_it_changes_the_template()
+    public void Members_keep_their_copies_and_can_restart_while_the_Secret_is_unusable()
     {
-        var cluster = Bootstrapped().Cluster();
-        var set = MemberStatefulSet.Build(
-            Planner.Features,
-            cluster,
-            new MemberName("orders", 1),
-            BootstrapMode.Existing(new MemberName("orders", 1), "shop"),
-            "token",
-            World.Image
+        var world = Bootstrapped().Member(2, member => member.PodImage = "localhost/store:old");
+        var copies = world.ProvidedSecret(SecretWith("")).View().Secrets;
+        var plan = Planner.Decide(
+            Planner.Diagnose(world.ProvidedSecret(SecretWith("mismatched key")).View() with { Secrets = copies })
         );
-        Assert.Equal(
-            "corporate",
-            set.Spec.Template.Spec.Volumes.Single(volume => volume.Name == "tls-client").Secret.SecretName
-        );
-        var renamed = cluster with
-        {
-            Spec = cluster.Spec with
-            {
-                Tls = Tls with
-                {
-                    Client = new ClientTlsSpec
-                    {
-                        Issuer = new IssuerSpec
-                        {
-                            Provided = new ProvidedCertificatesSpec { Member = new LocalReference { Name = "other" } },
-                        },
-                    },
-                },
-            },
-        };
-        Assert.NotEqual(
-            MemberStatefulSet.TemplateFingerprint(Planner.Features, cluster, World.Image),
-            MemberStatefulSet.TemplateFingerprint(Planner.Features, renamed, World.Image)
-        );
+        Assert.IsType<Step.DeletePod>(plan.Step);
+        Assert.Equal(Reason.SecretInvalid, Assert.Single(plan.Blocked).Reason);
+    }
+
+    [Fact]
+    public void A_Secret_that_has_the_name_of_a_copy_is_used_directly()
+    {
+        var secret = SecretWith("");
+        secret.Metadata.Name = "orders-operator-tls";
+        var issuer = new IssuerSpec { Provided = new() { Member = new() { Name = secret.Name() } } };
+        var world = Bootstrapped()
+            .Spec(spec => spec with { Tls = new() { Client = new() { Issuer = issuer } } })
+            .ProvidedSecret(secret);
+        Assert.Null(world.View().Secret(secret.Name()));
+        Assert.Same(secret, world.View().OperatorCertificate);
+        Assert.Null(world.Plan().Step);
     }
 
     static World Bootstrapped() => new World().Spec(spec => spec with { Tls = Tls }).Bootstrapped(3);

@@ -74,16 +74,10 @@ sealed class ExternalCertificates(Simulation simulation, Random random)
             ActiveFault = new Fault("cert-manager's issuer is not ready", "CertificatePending", "cert-manager");
         }
 
-        if (ActiveFault is null)
-            return null;
-        simulation.Safety.IsSecretInvalid = simulation.Tls.AllowsFailures = ActiveFault?.ExpectedText != "cert-manager";
         return ActiveFault?.Description;
     }
 
-    /// <summary>
-    /// Repairs the active fault. Kubelets need some time to replace the invalid files that they mounted during the
-    /// fault.
-    /// </summary>
+    /// <summary>Repairs the active fault.</summary>
     public void Repair()
     {
         if (ActiveFault is not { } fault)
@@ -95,11 +89,7 @@ sealed class ExternalCertificates(Simulation simulation, Random random)
         else
             simulation.InstallCertManager();
         ActiveFault = null;
-        simulation.Safety.IsSecretInvalid = false;
     }
-
-    /// <summary>Records that the repair has reached all pods.</summary>
-    public void MarkSettled() => simulation.Tls.AllowsFailures &= ActiveFault is not null;
 
     /// <summary>Issues a new certificate from the same CA.</summary>
     public void Renew() => Put(Entries(Sign(Host)));

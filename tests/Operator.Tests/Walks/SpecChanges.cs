@@ -23,11 +23,14 @@ sealed class SpecChanges(Random random)
     /// The fields that a random walk may change. spec.bootstrap is excluded because it is immutable after bootstrap
     /// (see RestoreTests). spec.suspend is excluded because a cluster that is created in the suspended state has no
     /// members and cannot serve as the reference (see SuspendTests). spec.replication and spec.shadow need a
-    /// second cluster.
+    /// second cluster. A trust bundle could refer to the Secret that <see cref="ExternalCertificates"/> damages.
     /// </summary>
     static readonly IReadOnlyList<SpecField> MutableFields =
     [
-        .. SpecField.All.Where(field => field.Path[0] is not ("bootstrap" or "suspend" or "replication" or "shadow")),
+        .. SpecField.All.Where(field =>
+            field.Path[0] is not ("bootstrap" or "suspend" or "replication" or "shadow")
+            && !field.Path.Contains("trustBundle")
+        ),
     ];
 
     /// <summary>Returns the initial spec, which determines the TLS configuration.</summary>

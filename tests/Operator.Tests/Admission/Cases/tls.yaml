@@ -47,3 +47,16 @@
       client: { issuer: { provided: { memberSecretRef: { name: a } } } }
       peer: { issuer: { provided: { memberSecretRef: { name: a } } } }
   rejected: applies only to selfSigned issuers
+- spec: { tls: { client: { trustBundle: { configMapRef: { name: a, key: trust-bundle.pem } } } } }
+- spec: { tls: { client: { trustBundle: {} } } }
+  rejected: "exactly one of 'configMapRef' and 'secretRef'"
+- spec: { tls: { client: { trustBundle: { configMapRef: { name: a }, secretRef: { name: a } } } } }
+  rejected: "exactly one of 'configMapRef' and 'secretRef'"
+- spec: { tls: { peer: { trustBundle: { secretRef: { name: a } } } } }
+  rejected: requires a provided or certManager issuer
+- spec:
+    tls:
+      peer: { issuer: { provided: { memberSecretRef: { name: a } } }, trustBundle: { secretRef: { name: a } } }
+- spec: { tls: { distrustedCAs: [0123456789abcdef0123456789abcdef01234567] } }
+- spec: { tls: { distrustedCAs: ["01:23:45"] } }
+  rejected: distrustedCAs

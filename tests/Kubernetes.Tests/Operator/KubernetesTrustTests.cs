@@ -1,0 +1,167 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+using Xunit;
+
+namespace Kubernetes.Tests;
+
+/// <summary>
+/// Replaces the CA of user-provided certificates on real pods, while clients write. The Secrets are renewed one by one,
+/// and each contains only its own CA, as they do after cert-manager has given its CA a new key.
+/// </summary>
+[Collection<KubernetesInstallation>]
+[Soak(Shard.KubernetesOperator)]
+public sealed class KubernetesTrustTests(ITestOutputHelper output)
+{
+    const string Name = "rekeyed",
+        Peers = $"{Name}-peer-certificate",
+        Members = $"{Name}-member-certificate",
+        ServerName = $"{Name}.default.svc";
+
+    [Fact]
+    public async Task The_CA_gets_a_new_key_and_a_member_restarts_while_clients_keep_writing()
+    {
+        using var first = new TestCA("first root");
+        using var next = new TestCA("next root");
+        await ProvideAsync(Peers, first);
+        await ProvideAsync(Members, first);
+        await Kubectl.ApplyAsync(
+            $$"""
+            apiVersion: storecluster.io/v1beta1
+            kind: StoreCluster
+            metadata: {name: {{Name}}, namespace: default}
+            spec:
+              storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete} }
+              tls:
+                client: {issuer: {provided: {memberSecretRef: {name: {{Members}} } } } }
+                peer: {issuer: {provided: {memberSecretRef: {name: {{Peers}} } } } }
+            """
+        );
+        try
+        {
+            await UntilValidAsync(_ => true);
+            await RetireAsync(first, next, oldKey: await AnnounceAsync(first, next));
+        }
+        finally
+        {
+            await Kubectl.RunAsync("delete", "storecluster", Name, "--timeout=60s");
+            await Kubectl.RunAsync("delete", "secret", Peers, Members);
+        }
+    }
+
+    /// <summary>Renews the Secrets under a client that knows only the old CA. Returns the key ID of that CA.</summary>
+    async Task<string> AnnounceAsync(TestCA first, TestCA next)
+    {
+        using var files = new CertificateDirectory();
+        await using var client = await ConnectAsync(files, first, trusted: first.Pem);
+        await ProvideAsync(Peers, next);
+        await RestartMemberAsync();
+        await UntilValidAsync(status => TrustedCAs(status, "peer") is ["CN=next root"]);
+        await client.WaitForNextWriteAsync();
+        var stall = client.TakeLongestStall();
+        output.WriteLine($"{client.Acknowledged} writes, longest pause {stall.TotalMilliseconds:0} ms");
+        Assert.True(stall < TimeSpan.FromSeconds(15), $"writes stalled for {stall}: {client.LastFailure}");
+
+        // Only the restart may have failed a write.
+        var failures = client.Failures;
+        await ProvideAsync(Members, next);
+        var waiting = await StoreClusterFixture.UntilAsync(
+            "the CA rotation to wait for clients",
+            status => StoreClusterFixture.Reason(status, "CertificatesReady") == "CARotationPending",
+            Name
+        );
+        await client.WaitForNextWriteAsync();
+        Assert.True(client.Failures == failures, $"a write failed: {client.LastFailure}");
+        await client.AssertNoWritesLostAsync();
+        return waiting.GetProperty("tls").GetProperty("clientCARotation").GetProperty("replaces").GetString()!;
+    }
+
+    /// <summary>Confirms the rotation under a renewed client, and kills the operator while it completes.</summary>
+    static async Task RetireAsync(TestCA first, TestCA next, string oldKey)
+    {
+        using var files = new CertificateDirectory();
+        await using var client = await ConnectAsync(files, next, trusted: first.Pem + next.Pem);
+        await Kubectl.RunAsync("annotate", "storecluster", Name, $"storecluster.io/confirm-ca-rotation={oldKey}");
+        await StoreClusterFixture.KillOperatorAsync();
+        await UntilValidAsync(status => TrustedCAs(status, "client") is ["CN=next root"]);
+        await client.WaitForNextWriteAsync();
+        Assert.True(client.Failures == 0, $"{client.Failures} writes failed; the last error was {client.LastFailure}");
+        await client.AssertNoWritesLostAsync();
+    }
+
+    static async Task RestartMemberAsync()
+    {
+        var pod = (await StoreClusterFixture.PodsAsync("metadata.name", Name))[0];
+        var uid = (await Kubectl.FindPodAsync(pod))!.Metadata.Uid;
+        await Kubectl.RunAsync("delete", "pod", pod, "--wait=false");
+        await Kubectl.UntilAsync(
+            async () =>
+                await Kubectl.FindPodAsync(pod) is { } current
+                && current.Metadata.Uid != uid
+                && current.Status.Conditions?.Any(condition => condition is { Type: "Ready", Status: "True" }) == true
+                    ? null
+                    : $"pod {pod} has not rejoined",
+            TimeSpan.FromMinutes(2)
+        );
+    }
+
+    static Task<JsonElement> UntilValidAsync(Func<JsonElement, bool> isTrusted) =>
+        StoreClusterFixture.UntilAsync(
+            "three ready members with valid certificates",
+            status =>
+                StoreClusterFixture.IsReadyWith(status, 3)
+                && StoreClusterFixture.Reason(status, "CertificatesReady") == "CertificatesIssued"
+                && isTrusted(status),
+            Name
+        );
+
+    static string?[] TrustedCAs(JsonElement status, string port) =>
+        [
+            .. from ca in status.GetProperty("tls").GetProperty("trustedCAs").EnumerateArray()
+            where ca.GetProperty("port").GetString() == port
+            select ca.GetProperty("subject").GetString(),
+        ];
+
+    /// <summary>Writes a Secret with a certificate from an intermediate CA, and only the root in ca.crt.</summary>
+    static async Task ProvideAsync(string secret, TestCA root)
+    {
+        using var intermediate = new TestCA($"{secret} issuer", root);
+        using var leaf = intermediate.Sign("members", hosts: [ServerName, $"*.{Name}-peers.default.svc"]);
+        using var key = leaf.GetECDsaPrivateKey()!;
+        var entries = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["tls.crt"] = $"{leaf.ExportCertificatePem()}\n{intermediate.Pem}",
+            ["tls.key"] = key.ExportPkcs8PrivateKeyPem(),
+            ["ca.crt"] = root.Pem,
+        };
+        await Kubectl.ApplyAsync(
+            $$"""
+            apiVersion: v1
+            kind: Secret
+            metadata: {name: {{secret}}, namespace: default}
+            stringData: {{JsonSerializer.Serialize(entries)}}
+            """
+        );
+    }
+
+    /// <summary>Starts a client whose connections last one second, so that it keeps performing handshakes.</summary>
+    static async Task<WritingClient> ConnectAsync(CertificateDirectory files, TestCA issuer, string trusted)
+    {
+        using var certificate = issuer.SignClient("writer");
+        files.Write("tls", certificate);
+        var address = await Kubectl.RunAsync("get", "service", Name, "-o", "jsonpath={.spec.clusterIP}");
+        var directory = Path.GetDirectoryName(files.Write("ca.crt", trusted));
+        var endpoint = new ClientEndpoint($"https://{address}:2379", ServerName, directory);
+        // Delete the keys of the previous client, because every client writes the same keys.
+        (await endpoint.EtcdctlAsync(["del", "w/", "--prefix"])).Succeeded();
+        return new(
+            endpoint.Url,
+            () =>
+            {
+                var handler = endpoint.Dial();
+                handler.PooledConnectionLifetime = TimeSpan.FromSeconds(1);
+                return handler;
+            },
+            writeTimeout: TimeSpan.FromSeconds(5)
+        );
+    }
+}
