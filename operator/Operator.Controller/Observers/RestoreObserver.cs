@@ -20,12 +20,19 @@ sealed class RestoreObserver(KubeApi api, Caches caches)
             .OrderByDescending(restore => restore.Status!.IncarnationAfter)
             .ThenBy(restore => restore.Metadata.Name, StringComparer.Ordinal)
             .FirstOrDefault();
+        var finished = caches
+            .RestoresOf(key)
+            .Where(restore => restore.Status?.Phase == StoreRestoreStatus.Canceled)
+            .Select(restore => restore.Uid())
+            .Append(started);
         return new RestoreObservation
         {
             Approved = approved,
             Started = caches.RestoresOf(key).FirstOrDefault(restore => restore.Uid() == started),
             SourceCheck = caches.SourceCheckOf(key, approved?.Uid()),
-            FinishedCheck = caches.SourceCheckOf(key, started),
+            FinishedCheck = finished
+                .Select(uid => caches.SourceCheckOf(key, uid))
+                .FirstOrDefault(pod => pod is not null),
         };
     }
 

@@ -16,7 +16,7 @@ public sealed record RestoreObservation : Observation.OfRestore
     /// <summary>The pod that checks the backups of <see cref="Approved"/>, if it exists.</summary>
     public V1Pod? SourceCheck { get; init; }
 
-    /// <summary>The pod that checked the backups of the restore that the status records, if it still exists.</summary>
+    /// <summary>The pod that checked the backups of a restore that has started or was canceled.</summary>
     public V1Pod? FinishedCheck { get; init; }
 
     /// <summary>

@@ -19,8 +19,9 @@ public static class SourceCheck
     public static string PodName(string restoreUid) => $"restore-check-{restoreUid}";
 
     /// <summary>
-    /// Deletes the pod of the restore that has started. It would block the deletion of a backup volume, and keep any
-    /// injected sidecar running. The pod of a failed check stays for its log, until the StoreRestore is deleted.
+    /// Deletes the pod of a restore that has started or was canceled. It would block the deletion of a backup volume,
+    /// and keep any injected sidecar running. The pod of a failed check stays for its log, until the StoreRestore is
+    /// deleted.
     /// </summary>
     internal static Decision? CleanUp(Diagnosis diagnosis) =>
         diagnosis.View.Restore.FinishedCheck is { Metadata.DeletionTimestamp: null } pod ? new Step.Delete(pod) : null;

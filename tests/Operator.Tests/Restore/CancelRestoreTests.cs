@@ -36,6 +36,7 @@ public sealed class CancelRestoreTests : IDisposable
         AssertReturned();
         Assert.Equal(0UL, Original.RevisionBump);
         Assert.Equal(["data-orders-1-0"], simulation.ClaimNames);
+        Assert.Single(simulation.Table.List("pods"));
     }
 
     [Fact]
