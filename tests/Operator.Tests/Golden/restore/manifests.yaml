@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: befb657ae55cf222
-    storecluster.io/checksum: dc0c3eb8462beb4c
+    storecluster.io/applied-hash: "629fc7084fd95bf8"
+    storecluster.io/checksum: ab8739e2865323a3
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: adb4a90aace9023f
+        storecluster.io/template-hash: a8710b9d10840ae4
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -391,8 +391,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: d5f66bc24bbd92c2
-    storecluster.io/checksum: c23c5bcec3bc7863
+    storecluster.io/applied-hash: "05b9ee013e5197e0"
+    storecluster.io/checksum: "7429bcaf1d7d34c9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -419,7 +419,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: adb4a90aace9023f
+        storecluster.io/template-hash: a8710b9d10840ae4
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
