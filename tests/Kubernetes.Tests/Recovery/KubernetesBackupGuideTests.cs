@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using k8s;
 using Xunit;
 using static Kubernetes.Tests.Guide;
@@ -33,6 +34,7 @@ public sealed class KubernetesBackupGuideTests
         await cluster.RunAsync(Backups.Find("kind: StoreBackupSchedule"));
         await cluster.UntilHealthyAsync();
         await cluster.RunAsync(Backups.Find("kubectl storecluster backup orders"));
+        await ManageBackupsAsync(cluster);
         var time = await PassSecondAsync();
         await cluster.Tenant.PutAsync("second");
 
@@ -176,6 +178,27 @@ public sealed class KubernetesBackupGuideTests
             && location.TryGetProperty("lastRecoverableTime", out var covered)
             && covered.GetDateTimeOffset() > now
         );
+    }
+
+    static async Task ManageBackupsAsync(GuideCluster cluster)
+    {
+        async Task<JsonNode> FirstFullAsync(string command) =>
+            JsonNode.Parse(await cluster.RunAsync($"kubectl storecluster {command} -o json 2>/dev/null"))!["sets"]![0]![
+                "backups"
+            ]!
+                .AsArray()
+                .First(backup => (string?)backup!["kind"] == "full")!;
+
+        var id = (string?)(await FirstFullAsync("list-backups orders"))["id"];
+        await cluster.RunAsync($"kubectl storecluster keep-backup orders {id} audit");
+        var verified = await FirstFullAsync("verify-backups orders");
+        Assert.Equal("verified", (string?)verified["status"]);
+        Assert.Contains("\"audit\"", verified.ToJsonString(), StringComparison.Ordinal);
+        await cluster.RunAsync("kubectl storecluster release-backup orders audit");
+        var released = await FirstFullAsync("list-backups orders");
+        Assert.DoesNotContain("\"audit\"", released.ToJsonString(), StringComparison.Ordinal);
+        var planned = await cluster.RunAsync("kubectl storecluster expire-backups orders --dry-run");
+        Assert.Contains("would remove", planned, StringComparison.Ordinal);
     }
 
     static async Task UndoRestoreAsync(GuideCluster cluster)
