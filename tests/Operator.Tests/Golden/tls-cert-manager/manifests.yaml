@@ -546,8 +546,8 @@ kind: Certificate
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied-hash: e8fa59b6cbba1860
-    storecluster.io/checksum: "9054d9a896aba781"
+    storecluster.io/applied-hash: "0146ccdbb6beb652"
+    storecluster.io/checksum: e94a72ede3be6fe3
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -563,7 +563,7 @@ metadata:
       name: orders
       uid: "00000000-0000-0000-0000-000000000001"
 spec:
-  secretName: orders-operator-tls
+  secretName: orders-operator-tls-issued
   secretTemplate:
     labels:
       storecluster.io/cluster: orders
@@ -587,8 +587,8 @@ kind: Certificate
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied-hash: "9d28a54bfec6e66a"
-    storecluster.io/checksum: "6de3cdcb1fcfa488"
+    storecluster.io/applied-hash: "417ca8d52ee484fc"
+    storecluster.io/checksum: "72fc38aa9af5daeb"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -604,7 +604,7 @@ metadata:
       name: orders
       uid: "00000000-0000-0000-0000-000000000001"
 spec:
-  secretName: orders-client-tls
+  secretName: orders-client-tls-issued
   secretTemplate:
     labels:
       storecluster.io/cluster: orders
@@ -628,8 +628,8 @@ kind: Certificate
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied-hash: dc959f2d103a2025
-    storecluster.io/checksum: "1f5e323ac48904f6"
+    storecluster.io/applied-hash: "20120bd31bf6c597"
+    storecluster.io/checksum: "5fbee37b630aaecf"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -645,7 +645,7 @@ metadata:
       name: orders
       uid: "00000000-0000-0000-0000-000000000001"
 spec:
-  secretName: orders-1-server-tls
+  secretName: orders-1-server-tls-issued
   secretTemplate:
     labels:
       storecluster.io/cluster: orders
@@ -682,8 +682,8 @@ kind: Certificate
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied-hash: "33842cc1ad8b6dfb"
-    storecluster.io/checksum: "271ae78e38f412b7"
+    storecluster.io/applied-hash: "6acc2137b649ad09"
+    storecluster.io/checksum: e2e1a7e69644ac18
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -699,7 +699,7 @@ metadata:
       name: orders
       uid: "00000000-0000-0000-0000-000000000001"
 spec:
-  secretName: orders-2-server-tls
+  secretName: orders-2-server-tls-issued
   secretTemplate:
     labels:
       storecluster.io/cluster: orders

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: a30f3382fb302207
-    storecluster.io/checksum: "6121e3776eeb9c1b"
+    storecluster.io/applied-hash: "3a25d9cb8723dcab"
+    storecluster.io/checksum: "0b7cc991f920ab8c"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "03518c4537cd2eb6"
+        storecluster.io/template-hash: "45cc2e48ab80ffad"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -288,7 +288,7 @@ spec:
                 path: tls.key
               - key: ca.crt
                 path: ca.crt
-            secretName: orders-members
+            secretName: orders-1-server-tls
         - name: tls-peer
           secret:
             defaultMode: 288
@@ -299,7 +299,7 @@ spec:
                 path: tls.key
               - key: ca.crt
                 path: ca.crt
-            secretName: orders-peers
+            secretName: orders-1-peer-tls
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:
@@ -328,8 +328,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "515f00335c4b43d2"
-    storecluster.io/checksum: "703d89971d4f1407"
+    storecluster.io/applied-hash: "3194466caa8ca4d4"
+    storecluster.io/checksum: "472130e9ee256b77"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -356,7 +356,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "03518c4537cd2eb6"
+        storecluster.io/template-hash: "45cc2e48ab80ffad"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -511,7 +511,7 @@ spec:
                 path: tls.key
               - key: ca.crt
                 path: ca.crt
-            secretName: orders-members
+            secretName: orders-2-server-tls
         - name: tls-peer
           secret:
             defaultMode: 288
@@ -522,7 +522,7 @@ spec:
                 path: tls.key
               - key: ca.crt
                 path: ca.crt
-            secretName: orders-peers
+            secretName: orders-2-peer-tls
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:
