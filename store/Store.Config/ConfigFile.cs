@@ -1,7 +1,5 @@
-using System.Globalization;
 using Store.Protocol;
 using YamlDotNet.Core;
-using YamlDotNet.RepresentationModel;
 
 namespace Store.Config;
 
@@ -17,9 +15,29 @@ static class ConfigFile
     /// <param name="Aliases">
     /// The keys that map to differently named flags. An empty flag name marks a key that etcd also ignores.
     /// </param>
-    sealed record Section(string Name, string Prefix, params (string Key, string Flag)[] Aliases);
+    sealed record Section(string Name, string Prefix, params (string Key, string Flag)[] Aliases)
+    {
+        public string FlagNameOf(string key) =>
+            Aliases.FirstOrDefault(alias => alias.Key == key).Flag
+            ?? (key.StartsWith(Prefix, StringComparison.Ordinal) ? key : Prefix + key);
+    }
+
+    /// <param name="Name">The full path of the key, in lowercase.</param>
+    sealed record Entry(string Name, string FlagName, ConfigNode Node)
+    {
+        /// <summary>Whether a top-level key may exist only to define an anchor, as in "x-tls: &amp;tls".</summary>
+        public bool IsTemplate => Node.IsAliased && !Name.Contains('.', StringComparison.Ordinal);
+
+        public string Describe(string path) => $"--config-file {path}: {Name} at line {Node.Line}";
+    }
 
     const string None = "";
+
+    static readonly Section TopLevel = new(
+        Name: "",
+        Prefix: "",
+        ("experimental-snapshot-catch-up-entries", "experimental-snapshot-catchup-entries")
+    );
 
     static readonly Section[] Sections =
     [
@@ -69,81 +87,94 @@ static class ConfigFile
     /// The file is unreadable or malformed, or contains an unknown security setting. Ignoring such a setting could
     /// admit clients that it was meant to reject.
     /// </exception>
-    public static IEnumerable<(Flag Flag, string Value)> Read(string path, ICollection<string> notices) =>
-        Read(path, new(Name: "", Prefix: ""), Root(path), notices);
-
-    static IEnumerable<(Flag Flag, string Value)> Read(
-        string path,
-        Section section,
-        YamlMappingNode content,
-        ICollection<string> notices
-    )
+    public static IEnumerable<(Flag Flag, string Value)> Read(string path, ICollection<string> notices)
     {
-        foreach (var (key, node) in content.Children)
+        var entries = Root(path) is { } root
+            ? Flatten(TopLevel, root).Where(entry => entry.FlagName != None).ToList()
+            : [];
+        foreach (var entry in entries)
         {
-            var plain = ((YamlScalarNode)key).Value ?? "";
-            var name = section.Name.Length == 0 ? plain : $"{section.Name}.{plain}";
-            if (
-                Sections.FirstOrDefault(inner => inner.Name == name) is { } known
-                && (node is YamlMappingNode || IsEmpty(node))
+            if (entry.FlagName is "ca-file" or "peer-ca-file")
+                HandleObsoleteCAFile(path, entry, entries, notices);
+            else if (
+                !FlagTable.ByName.TryGetValue(entry.FlagName, out var flag)
+                || entry.FlagName is "config-file" or "version" or "help"
             )
-            {
-                if (node is YamlMappingNode inner)
-                    foreach (var setting in Read(path, known, inner, notices))
-                        yield return setting;
-                continue;
-            }
-            var flagName = section.Aliases.FirstOrDefault(other => other.Key == plain).Flag
-                ?? (plain.StartsWith(section.Prefix, StringComparison.Ordinal) ? plain : section.Prefix + plain);
-            if (flagName == None)
-                continue;
-            if (
-                !FlagTable.ByName.TryGetValue(flagName, out var flag)
-                || flagName is "config-file" or "version" or "help"
-            )
-                HandleUnknownKey(
-                    $"--config-file {path}: {name} at line {node.Start.Line}",
-                    name,
-                    flagName,
-                    node,
-                    notices
-                );
-            else if (Value(path, name, flag, node) is { Length: > 0 } value)
+                HandleUnknownKey(path, entry, notices);
+            else if (Value(path, entry, flag) is { Length: > 0 } value)
                 yield return (flag, value);
         }
     }
 
-    static void HandleUnknownKey(string where, string name, string flagName, YamlNode node, ICollection<string> notices)
+    /// <summary>
+    /// Lists the keys of a section, with the one that takes effect last. etcd ignores the case of keys, and applies
+    /// them in ordinal order. Sections follow the other keys, because etcd reads their settings nowhere else.
+    /// </summary>
+    static IEnumerable<Entry> Flatten(Section section, ConfigMapping content)
     {
-        var hint = FlagTable.Nearest(flagName) is { } nearest ? $"; did you mean {nearest}?" : "";
-        if (!IsEmpty(node) && IsSecuritySetting(name))
-            throw new ConfigurationException($"{where} is an unknown security setting; refusing to start{hint}");
-        notices.Add($"{where} is unknown and was ignored{hint}");
+        var nested = new List<Entry>();
+        foreach (var (written, node) in content.Entries.OrderBy(entry => entry.Key, StringComparer.Ordinal))
+        {
+            var key = written.ToLowerInvariant();
+            var name = section.Name.Length == 0 ? key : $"{section.Name}.{key}";
+            var inner = Sections.FirstOrDefault(known => known.Name == name);
+            if (inner is not null && node is ConfigMapping mapping)
+                nested.AddRange(Flatten(inner, mapping));
+            else if (inner is null || !node.IsEmpty)
+                yield return new(name, section.FlagNameOf(key), node);
+        }
+
+        foreach (var entry in nested)
+            yield return entry;
+    }
+
+    /// <summary>etcd ignores ca-file. Without its successor, the member would admit any client.</summary>
+    static void HandleObsoleteCAFile(string path, Entry entry, List<Entry> all, ICollection<string> notices)
+    {
+        var successor = entry.FlagName.Replace("ca-file", "trusted-ca-file", StringComparison.Ordinal);
+        var isReplaced = all.Exists(other => other.FlagName == successor && !other.Node.IsEmpty);
+        if (!isReplaced && !entry.Node.IsEmpty && IsSecuritySetting(entry))
+            throw new ConfigurationException(
+                $"{entry.Describe(path)} is obsolete and does not verify certificates; rename it to trusted-ca-file,"
+                    + " or remove it"
+            );
+        notices.Add($"{entry.Describe(path)} is obsolete and was ignored; only trusted-ca-file has an effect");
+    }
+
+    static void HandleUnknownKey(string path, Entry entry, ICollection<string> notices)
+    {
+        var hint = FlagTable.Nearest(entry.FlagName) is { } nearest ? $"; did you mean {nearest}?" : "";
+        if (!entry.Node.IsEmpty && IsSecuritySetting(entry))
+            throw new ConfigurationException(
+                $"{entry.Describe(path)} is an unknown security setting; refusing to start{hint}"
+            );
+        notices.Add($"{entry.Describe(path)} is unknown and was ignored{hint}");
     }
 
     /// <summary>Returns whether the name looks like a security setting, allowing for up to two typos.</summary>
-    static bool IsSecuritySetting(string name)
+    static bool IsSecuritySetting(Entry entry)
     {
         var known = Sections.Select(section => section.Name).Concat(FlagTable.All.Select(flag => flag.Name));
+        var intended = Spelling.Nearest(entry.Name, known, maxEdits: 2) ?? "";
         return SecurityKeywords.Any(word =>
-            name.Contains(word, StringComparison.Ordinal)
-            || Spelling.Nearest(name, known, maxEdits: 2)?.Contains(word, StringComparison.Ordinal) == true
+            intended.Contains(word, StringComparison.Ordinal)
+            || (!entry.IsTemplate && entry.Name.Contains(word, StringComparison.Ordinal))
         );
     }
 
-    static YamlMappingNode Root(string path)
+    static ConfigMapping? Root(string path)
     {
         try
         {
             using var text = new StreamReader(path);
-            var yaml = new YamlStream();
-            yaml.Load(new DepthLimitedParser(new Parser(text)));
-            return yaml.Documents is []
-                ? []
-                : yaml.Documents[0].RootNode as YamlMappingNode
-                    ?? throw new ConfigurationException(
-                        $"--config-file {path} must contain a YAML mapping, such as \"name: s1\""
-                    );
+            return ConfigParser.Parse(text) switch
+            {
+                null or { IsEmpty: true } => null,
+                ConfigMapping root => root,
+                _ => throw new ConfigurationException(
+                    $"--config-file {path} must contain a YAML mapping, such as \"name: s1\""
+                ),
+            };
         }
         catch (YamlException exception)
         {
@@ -168,45 +199,29 @@ static class ConfigFile
     /// Converts a YAML node to a flag value. Returns an empty string for an empty node, which counts as unset, as in
     /// Go.
     /// </summary>
-    static string Value(string path, string name, Flag flag, YamlNode node)
-    {
-        var text = node switch
+    static string Value(string path, Entry entry, Flag flag) =>
+        entry.Node switch
         {
-            _ when IsEmpty(node) => "",
-            YamlScalarNode scalar => scalar.Value!,
-            YamlSequenceNode list when list.Children.All(item => item is YamlScalarNode) => string.Join(
-                ',',
-                list.Children.Cast<YamlScalarNode>().Select(item => item.Value)
-            ),
-            _ => throw new ConfigurationException(
-                $"--config-file {path}: {name} at line {node.Start.Line} must be a value, not a section"
-            ),
-        };
-        // Helm charts render large numbers in scientific notation, such as 8.589934592e+09.
-        if (
-            flag.Kind is not (FlagKind.Text or FlagKind.Boolean)
-            && decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-            && decimal.IsInteger(number)
-        )
-            text = number.ToString("0", CultureInfo.InvariantCulture);
-        return flag.Kind switch
-        {
-            // Go serializes a duration to YAML as a number of nanoseconds.
-            FlagKind.Duration
-                when long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _) => text
-                + "ns",
-            FlagKind.Boolean when node is YamlScalarNode { Style: ScalarStyle.Plain } => text.ToLowerInvariant() switch
+            { IsEmpty: true } => "",
+            ConfigScalar scalar => flag.Kind switch
             {
-                "yes" or "on" or "y" => "true",
-                "no" or "off" or "n" => "false",
-                _ => text,
+                FlagKind.Text => scalar.Text,
+                FlagKind.Boolean => scalar.AsBoolean(),
+                // Go serializes a duration to YAML as a number of nanoseconds.
+                FlagKind.Duration when scalar.AsInteger() is { } nanoseconds => nanoseconds + "ns",
+                _ => scalar.AsInteger() ?? scalar.Text,
             },
-            _ => text,
+            ConfigList list when list.Items.All(item => item is ConfigScalar) => string.Join(
+                ',',
+                list.Items.Cast<ConfigScalar>().Select(item => ListItem(path, entry, item))
+            ),
+            _ => throw new ConfigurationException($"{entry.Describe(path)} must be a value, not a section"),
         };
-    }
 
-    static bool IsEmpty(YamlNode node) =>
-        node
-            is YamlScalarNode { Value: null or "" }
-                or YamlScalarNode { Style: ScalarStyle.Plain, Value: "null" or "~" or "Null" or "NULL" };
+    /// <summary>Rejects an allowed name that a comma-separated flag would drop or split, and so admit others.</summary>
+    static string ListItem(string path, Entry entry, ConfigScalar item) =>
+        entry.FlagName.Contains("cert-allowed", StringComparison.Ordinal)
+        && (item.IsEmpty || string.IsNullOrWhiteSpace(item.Text) || item.Text.Contains(',', StringComparison.Ordinal))
+            ? throw new ConfigurationException($"{entry.Describe(path)} has a name that is empty or contains a comma")
+            : item.Text;
 }

@@ -165,6 +165,65 @@ public sealed class ConfigFileTests : IDisposable
         Assert.Equal((8L << 30, TimeSpan.FromHours(1)), (options.QuotaBytes, options.KeepAliveInterval));
     }
 
+    [Theory]
+    [InlineData("quota-backend-bytes: 500_000_000")]
+    [InlineData("quota-backend-bytes: 0x1DCD_6500")]
+    [InlineData("quota-backend-bytes: 03563262400")]
+    [InlineData("Quota-Backend-Bytes: 500000000")]
+    [InlineData("quota-backend-bytes: 500000000\nQuota-Backend-Bytes: 1")]
+    [InlineData("quota-backend-bytes: many\nquota-backend-bytes: 500000000")]
+    [InlineData("<<: [{ quota-backend-bytes: 500000000 }, { quota-backend-bytes: 1 }]")]
+    [InlineData("quota-backend-bytes: 1\n<<: { quota-backend-bytes: 500000000 }")]
+    [InlineData("\uFEFFname: a\r\nquota-backend-bytes: 500000000\r\n---\r\nname: [")]
+    public void YAML_has_the_meaning_that_etcd_gives_it(string text)
+    {
+        var options = Read(text);
+        Assert.Equal(500_000_000, options.QuotaBytes);
+        Assert.Empty(options.Notices);
+    }
+
+    [Fact]
+    public void Sections_can_share_settings_through_an_anchor()
+    {
+        var options = Read(
+            """
+            x-tls: &tls { cert-file: /c, key-file: /k, trusted-ca-file: /ca }
+            client-transport-security: *tls
+            peer-transport-security:
+              <<: *tls
+              trusted-ca-file: /peers
+            """
+        );
+        Assert.Equal(
+            ("/ca", "/c", "/peers"),
+            (options.ClientTls.TrustedCAFile, options.PeerTls.CertFile, options.PeerTls.TrustedCAFile)
+        );
+    }
+
+    [Fact]
+    public void A_top_level_key_that_etcd_ignores_does_not_override_a_section() =>
+        Assert.Equal(
+            "/ca",
+            Read("client-transport-security: { trusted-ca-file: /ca }\ntrusted-ca-file: /other").ClientTls.TrustedCAFile
+        );
+
+    [Theory]
+    [InlineData("client")]
+    [InlineData("peer")]
+    public void A_leftover_ca_file_is_ignored_only_next_to_its_successor(string side)
+    {
+        var options = Read($"{side}-transport-security: {{ ca-file: /old, trusted-ca-file: /ca }}");
+        Assert.Equal("/ca", options.ClientTls.TrustedCAFile + options.PeerTls.TrustedCAFile);
+        Assert.Contains("ca-file at line 1 is obsolete", Assert.Single(options.Notices), StringComparison.Ordinal);
+
+        System.IO.File.WriteAllText(File, $"{side}-transport-security: {{ ca-file: /old }}");
+        Assert.Contains(
+            "rename it to trusted-ca-file",
+            Assert.IsType<CommandLine.Invalid>(CommandLine.Parse(["--config-file", File], _ => null)).Message,
+            StringComparison.Ordinal
+        );
+    }
+
     [Fact]
     public void The_allowed_common_names_for_clients_are_read_from_the_file() =>
         Assert.Equal(
@@ -179,6 +238,10 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("client-transport-security: { allowed-names: [root] }")]
     [InlineData("client-transport-securty: { client-cert-auth: true }")]
     [InlineData("client-crt-auth: true")]
+    [InlineData("Client-Crt-Auth: true")]
+    [InlineData("client-transport-securty: &tls { trusted-ca-file: /ca }\npeer-transport-security: *tls")]
+    [InlineData("client-transport-security: { allowed-cn: [''] }")]
+    [InlineData("client-transport-security: { allowed-cn: ['Acme, Inc.'] }")]
     [InlineData("peer-transport-security: true")]
     [InlineData("client-transport-security: { allowed-cn: [{ name: root }] }")]
     public void An_unknown_security_setting_prevents_the_member_from_starting(string text)
@@ -209,6 +272,8 @@ public sealed class ConfigFileTests : IDisposable
     [Theory]
     [InlineData("invalid YAML at line 1", "name: 'x")]
     [InlineData("YAML mapping", "- name")]
+    [InlineData("unknown anchor a", "name: &a [*a]")]
+    [InlineData("<< requires a mapping", "<<: 1")]
     [InlineData("data-dir at line 1 must be a value", "data-dir: { a: b }")]
     [InlineData("expected an integer", "heartbeat-interval: fast")]
     public void An_invalid_config_file_produces_a_single_line_error(string expected, string text)
