@@ -51,6 +51,7 @@ nav:
           - Shadow with Helm: operator/docs/shadow.md
       - 5. Production:
           - Production on Kubernetes: operator/docs/production.md
+          - Corporate environments: operator/docs/corporate-environments.md
           - Production on servers: store/docs/production.md
       - 6. Backup and restore:
           - Backups on Kubernetes: operator/docs/backup-and-restore.md
