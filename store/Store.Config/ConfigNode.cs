@@ -80,5 +80,5 @@ sealed partial class ConfigScalar(long line, string text, bool isString) : Confi
         RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 1000
     )]
-    private static partial Regex PrefixedInteger { get; }
+    static partial Regex PrefixedInteger { get; }
 }

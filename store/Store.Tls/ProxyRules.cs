@@ -13,6 +13,14 @@ public sealed class ProxyRules(Uri? http, Uri? https, string[] exceptions) : IWe
 
     static readonly IPNetwork LinkLocal = IPNetwork.Parse("169.254.0.0/16");
 
+    static readonly IPNetwork[] PrivateNetworks =
+    [
+        IPNetwork.Parse("10.0.0.0/8"),
+        IPNetwork.Parse("172.16.0.0/12"),
+        IPNetwork.Parse("192.168.0.0/16"),
+        IPNetwork.Parse("fc00::/7"),
+    ];
+
     ICredentials? IWebProxy.Credentials
     {
         get => this;
@@ -40,6 +48,12 @@ public sealed class ProxyRules(Uri? http, Uri? https, string[] exceptions) : IWe
             ? url
             : null;
     }
+
+    /// <summary>Returns whether a host is in a private network or a cluster, which a proxy rarely reaches.</summary>
+    public static bool IsInternal(Uri url) =>
+        IPAddress.TryParse(url.DnsSafeHost, out var address)
+            ? PrivateNetworks.Any(network => network.Contains(address))
+            : url.Host.Split('.') is [_] or [_, _, "svc", ..];
 
     /// <summary>Returns the proxy's URL without its credentials, or <c>null</c> for a direct connection.</summary>
     public Uri? GetProxy(Uri destination)

@@ -1,4 +1,3 @@
-using System.Net;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
@@ -13,14 +12,6 @@ static class ProxyCheck
 {
     /// <summary>The endpoint of a target that has none in its spec.</summary>
     static readonly Uri Provider = new("https://provider.example");
-
-    static readonly IPNetwork[] PrivateNetworks =
-    [
-        IPNetwork.Parse("10.0.0.0/8"),
-        IPNetwork.Parse("172.16.0.0/12"),
-        IPNetwork.Parse("192.168.0.0/16"),
-        IPNetwork.Parse("fc00::/7"),
-    ];
 
     /// <param name="pods">The pods that the spec describes, followed by the existing ones.</param>
     public static IEnumerable<Finding> Run(StoreClusterSpec spec, IReadOnlyList<V1PodSpec> pods)
@@ -49,7 +40,7 @@ static class ProxyCheck
     )
     {
         var endpoint = EndpointOf(target);
-        if (IsInternal(endpoint))
+        if (ProxyRules.IsInternal(endpoint))
             return ProxyRules.Read(agent.GetValueOrDefault).GetProxy(endpoint) is { } proxy
                 ? $"backups to the internal address {endpoint.Authority} go through the proxy {proxy.Authority}; add"
                     + $" {endpoint.DnsSafeHost} to NO_PROXY of container {ContainerNames.Agent}"
@@ -75,11 +66,6 @@ static class ProxyCheck
         var text = target.S3?.Endpoint ?? target.Azure?.Endpoint ?? target.Gcs?.Endpoint;
         return Uri.TryCreate(text, UriKind.Absolute, out var endpoint) ? endpoint : Provider;
     }
-
-    static bool IsInternal(Uri endpoint) =>
-        IPAddress.TryParse(endpoint.DnsSafeHost, out var address)
-            ? PrivateNetworks.Any(network => network.Contains(address))
-            : endpoint.Host.Split('.') is [_] or [_, _, "svc", ..];
 
     /// <summary>
     /// Returns a container's proxy variables. If the spec sets none, a webhook may have added them to an existing pod.
