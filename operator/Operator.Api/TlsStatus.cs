@@ -23,7 +23,7 @@ public sealed record TlsStatus
     public RotationStatus? PeerRotation { get; init; }
 
     [JsonPropertyName("trustedCAs")]
-    [Doc("The CAs in the members' trust bundles.")]
+    [Doc("The CAs in the members' trust bundles. Omitted while each port trusts only its self-signed CA.")]
     public IReadOnlyList<TrustedCAStatus>? TrustedCAs { get; init; }
 }
 

@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: cc8e7b5977f3e75c
+    storecluster.io/schema-hash: e6fc6578eb0c0f03
 spec:
   group: storecluster.io
   names:
@@ -6135,7 +6135,7 @@ spec:
                           - keyID
                           - subject
                           - notAfter
-                      description: The CAs in the members' trust bundles.
+                      description: The CAs in the members' trust bundles. Omitted while each port trusts only its self-signed CA.
                       x-kubernetes-list-type: atomic
                   description: Status of TLS and the certificates.
                 backup:

@@ -20,6 +20,7 @@ static class CertificateReport
             from member in diagnosis.Members
             where WasPresented(view, member.Name, side)
             select LoadedFingerprint(view, member.Name, side);
+        List<TrustedCAStatus> trusted = [.. TrustedCAs(diagnosis)];
         return new TlsStatus
         {
             // Among overdue certificates, report the one that expires first.
@@ -31,7 +32,7 @@ static class CertificateReport
             Loaded = string.Join(' ', loaded) is { Length: > 0 } marks ? marks : null,
             ClientRotation = ClientRotation(diagnosis),
             PeerRotation = view.Status.Rotation(TlsSide.Peer),
-            TrustedCAs = view.IsBootstrapped ? [.. TrustedCAs(diagnosis)] : null,
+            TrustedCAs = view.IsBootstrapped && !IsDefault(view.Spec, trusted) ? trusted : null,
         };
     }
 
@@ -53,6 +54,13 @@ static class CertificateReport
         var ca = CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, TlsSide.Client)));
         return ca is { Next: not null } ? rotation with { OverlapEndsAt = ClientOverlap.End(view, ca) } : rotation;
     }
+
+    /// <summary>Returns whether each port trusts only the CA that the operator has created for it.</summary>
+    static bool IsDefault(StoreClusterSpec spec, List<TrustedCAStatus> trusted) =>
+        spec.Tls.DistrustedCAs is null or []
+        && TlsSides.All.All(side =>
+            spec.Issuer(side).IsSelfSigned && trusted.Count(ca => ca.Port == side.ToName()) <= 1
+        );
 
     static IEnumerable<TrustedCAStatus> TrustedCAs(Diagnosis diagnosis) =>
         from side in TlsSides.All

@@ -94,14 +94,19 @@ public sealed class TrustBundleTests : IDisposable
     {
         world.Start(new TlsSpec());
         var stolen = Simulation.Tls.ClientOf(Orders);
-        var keys = world.Status.TrustedCAs!.Select(ca => ca.KeyId).ToList();
+        Assert.Null(world.Status.TrustedCAs);
+        var keys = TlsSides
+            .All.Select(side => Simulation.Table.Get("secrets", Simulation.Key(SecretNames.CA(Orders, side))))
+            .Select(secret => Convert.FromBase64String((string)secret!["data"]!["ca.crt"]!))
+            .Select(pem => TrustedCA.In(pem)[0].KeyId)
+            .ToList();
         var tls = new TlsSpec { RotateCABefore = isRotating ? $"{Simulation.Now.UtcDateTime:s}Z" : null };
         world.Apply(tls);
         world.RunUntil(() => !isRotating || world.IsWaitingForClients());
 
         Simulation.Tls.AllowsFailures = true;
         world.Apply(tls with { DistrustedCAs = keys });
-        world.RunUntil(() => !world.Status.TrustedCAs!.Any(ca => keys.Contains(ca.KeyId)));
+        world.RunUntil(() => world.Status.TrustedCAs?.Any(ca => keys.Contains(ca.KeyId)) is false);
         world.RunUntilValid();
         var current = Simulation.Tls.ClientOf(Orders);
         Assert.Null(Simulation.Tls.RejectionOf(current));
