@@ -37,11 +37,11 @@ static class NameServers
     }
 
     /// <summary>
-    /// Returns the records from the first server that answers. Given all servers, <see cref="DnsResolver"/> would stop
+    /// Returns the records from the first server that responds. Given all servers, <see cref="DnsResolver"/> would stop
     /// at one that returns an error such as SERVFAIL, and would wait for a silent one several times.
     /// </summary>
     /// <param name="name">The name or address in the query, for the error message.</param>
-    /// <exception cref="IOException">No server answered.</exception>
+    /// <exception cref="IOException">No server responded.</exception>
     public static async Task<IReadOnlyList<TRecord>> QueryAsync<TRecord>(
         IReadOnlyList<IPEndPoint> servers,
         string name,

@@ -88,7 +88,7 @@ sealed class HoldKeeper(
             return unwritten;
         return Result.After(run.Action == HoldAction.Keep ? ExpiryInterval : ReleaseInterval);
 
-        // Every agent is asked, because any of them may still have the request that creates the hold.
+        // Every agent is queried, because any of them may still have the request that creates the hold.
         async Task<bool> ReleaseAsync()
         {
             var isAccepted = false;

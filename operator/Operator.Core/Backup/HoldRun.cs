@@ -64,7 +64,7 @@ public enum HoldAction
 
 /// <summary>Decides the next step for the holds of an object that has finished or is being deleted.</summary>
 /// <remarks>
-/// Only the deletion of the object by itself releases the backups. If its namespace or cluster is deleted too, the
+/// Only the deletion of the object alone releases the backups. If its namespace or cluster is deleted too, the
 /// backups are all that remains.
 /// </remarks>
 public sealed record HoldRun(HoldAction Action, StoreBackupStatus Status)

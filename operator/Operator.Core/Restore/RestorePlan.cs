@@ -141,7 +141,7 @@ static class RestorePlan
         var time = DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
         if (time.UtcDateTime >= status.BootstrappedAt)
             return false;
-        // Only the source check can tell whether an earlier set covers the time.
+        // Only the source check can show whether an earlier set covers the time.
         if (spec.SkipSourceCheck == true && IsAvailable(status))
             return false;
         // Version 0.1.0, which has no holds either, selects only the latest set.

@@ -107,7 +107,7 @@ public sealed class BackupCatalog
     }
 
     /// <summary>
-    /// Returns whether the server refuses to create an object that exists. Some ignore the condition.
+    /// Returns whether the server rejects the creation of an existing object. Some ignore the condition.
     /// </summary>
     internal async Task<bool> HasConditionalWritesAsync(string directory, CancellationToken cancellationToken) =>
         !await target.PutNewAsync(LogName.ProbeOf(directory), "\n"u8.ToArray(), cancellationToken)

@@ -24,7 +24,7 @@ sealed class BackupChains(IReadOnlyCollection<Manifest> backups)
     /// <summary>Returns the plan for the last state that can be restored.</summary>
     public RecoveryPlan? Newest()
     {
-        // The agent asks at every step, so the backups before the last full one are not even sorted.
+        // This runs at every step, so the backups before the last full one are not even sorted.
         var start = backups.Where(backup => backup.IsFull).Max(full => (Position?)full.Position);
         var recent = new BackupChains([.. backups.Where(backup => backup.Position >= start)]);
         return recent

@@ -74,7 +74,7 @@ sealed record FormerSetRetention(CatalogContent Own, Ancestry? Ancestry, Retenti
                 BackupName.DirectoryOfObject(problem.ManifestName ?? "") == directory
                 && (problem.IsTemporarilyUnreadable || problem.Failure != BackupFailure.Damaged)
             )
-            // Of two successors that cannot be told apart, either may be the test, with a shorter policy.
+            // Of two successors that cannot be distinguished, either may be the test, with a shorter policy.
             && !sets.Any(other =>
                 other.Incarnation != own.Incarnation
                 && other.DescendsFrom(set.Incarnation)

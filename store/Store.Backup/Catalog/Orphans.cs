@@ -26,7 +26,7 @@ static class Orphans
             .Select(stored => BackupName.IdOf(stored.Name))
             .Concat(content.All.Select(backup => backup.Id))
             .ToHashSet();
-        // Only its manifest tells which parts belong to a backup in the log.
+        // Only its manifest shows which parts belong to a backup in the log.
         var keepsParts = objects.Any(stored => IsKeptInLog(stored.Name) && !readable.Contains(stored.Name));
         var index = CatalogIndex.Newest(objects)?.Name;
         var check = objects.Select(stored => stored.Name).Where(BackupName.IsCheck).Max(StringComparer.Ordinal);

@@ -114,7 +114,7 @@ public static class ObjectStoreOptions
         return WithPatience(parsed, location);
     }
 
-    /// <summary>Makes requests wait for a busy server, and say so. The agent has its own backoff instead.</summary>
+    /// <summary>Makes requests wait for a busy server, and report it. The agent has its own backoff instead.</summary>
     public static LocationOptions WithPatience(ParseResult parsed, LocationOptions location) =>
         location is LocationOptions.Server server
             ? server with

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace Store.Backup.Format;
 
 /// <summary>
-/// The name of a backup in the log of a history, which has the backups that are not merged for good yet.
+/// The name of a backup in the log of a history, which has the backups that are not permanently merged yet.
 /// </summary>
 /// <remarks>
 /// <code>

@@ -23,7 +23,7 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
 
     static readonly TimeSpan MaxInspectionInterval = TimeSpan.FromMinutes(10);
 
-    /// <summary>How long nothing is deleted after a write-once policy has refused a deletion.</summary>
+    /// <summary>How long nothing is deleted after a write-once policy has rejected a deletion.</summary>
     static readonly TimeSpan LockedDelay = TimeSpan.FromHours(1);
 
     static readonly TimeSpan FormerSetInterval = TimeSpan.FromHours(1);
@@ -53,7 +53,7 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
         var needsListing = Uptime >= nextDeletion && await FindExpiredAsync(directory, known, stopping) is not [];
         if (needsListing)
             await DeleteAsync(() => ExpireAsync(directory, stopping));
-        // Uploads would go on succeeding in a location that has been emptied or replaced.
+        // Uploads would keep succeeding in a location that has been emptied or replaced.
         else if (usesSlots && NextBackup.NewestFull(known.Backups) is { } full)
             needsListing = !await services.Catalog.ExistsAsync(full, stopping);
         var content =

@@ -8,7 +8,7 @@ using Store.Telemetry.Throttling;
 namespace Store.Backup.Loops;
 
 /// <summary>
-/// The agent's main loop, which observes, asks <see cref="AgentPlanner"/> for a step, and performs it. All durable
+/// The agent's main loop, which observes, gets a step from <see cref="AgentPlanner"/>, and performs it. All durable
 /// state is at the backup target, so the agent can resume from that state after a crash. A failed step is retried with
 /// exponential backoff.
 /// </summary>

@@ -8,7 +8,7 @@ using Store.Backup.Verification;
 namespace Store.Backup.Loops;
 
 /// <summary>
-/// Periodically runs a restore verification on the active agent. Each verification starts by asking the member for its
+/// Periodically runs a restore verification on the active agent. Each verification starts by requesting the member's
 /// hash, and waits for a backup of that state. With public-key encryption, the agent can read only its own recent
 /// backups (see <see cref="DataKeys"/>), so verification may have to wait for the next full backup.
 /// </summary>

@@ -7,7 +7,7 @@ namespace Store.Backup.Monitoring;
 /// </summary>
 sealed class BackupOverview
 {
-    /// <summary>The time only matters for telling which timestamps are in the future.</summary>
+    /// <summary>The time only matters for determining which timestamps are in the future.</summary>
     static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(5);
 
     readonly CatalogContent listed;

@@ -5,7 +5,7 @@ namespace Store.Backup.Planning;
 
 /// <summary>
 /// Decides the agent's next step from what it has observed. It performs no I/O and reads no clock; the backup loop
-/// performs the step and asks again.
+/// performs the step and calls it again.
 /// </summary>
 sealed class AgentPlanner
 {

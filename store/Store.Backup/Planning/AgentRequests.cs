@@ -3,7 +3,7 @@ using Store.Backup.Format;
 
 namespace Store.Backup.Planning;
 
-/// <summary>What users and the agent's other loops have asked for. Requests are lost in a restart.</summary>
+/// <summary>What users and the agent's other loops have requested. Requests are lost in a restart.</summary>
 sealed record AgentRequests
 {
     public FullBackupRequest? Full { get; init; }

@@ -98,7 +98,7 @@ public static class AgentProcess
         CancellationToken stopping
     )
     {
-        // Only the first location answers history queries, which an outage of the second would otherwise fail.
+        // Only the first location serves history queries, which an outage of the second would otherwise fail.
         var servesQueries = options.Location != options.SecondLocation;
         while (!stopping.IsCancellationRequested)
         {

@@ -7,7 +7,7 @@ namespace Store.Backup.Targets;
 
 /// <summary>
 /// Deletes blobs together with the directories that become empty. An account with a hierarchical namespace creates the
-/// directories of each blob, presents them as empty blobs, and never removes them by itself.
+/// directories of each blob, presents them as empty blobs, and never removes them automatically.
 /// </summary>
 /// <param name="root">The key prefix of the location. Its own directory stays, because it may carry ACLs.</param>
 sealed class AzureDirectories(string root)

@@ -198,7 +198,7 @@ public abstract class ObjectStoreTarget : IBackupTarget
     /// <summary>Classifies an SDK exception. Returns <c>null</c> for any other exception.</summary>
     private protected abstract RequestFailure? FailureOf(Exception e);
 
-    /// <summary>Returns whether an SDK exception says that the server does not implement a request.</summary>
+    /// <summary>Returns whether an SDK exception means that the server does not implement a request.</summary>
     private protected virtual bool IsUnsupported(Exception e) => false;
 
     ListingQuery QueryOf(string prefix, string? after) =>

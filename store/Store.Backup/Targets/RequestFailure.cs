@@ -4,7 +4,7 @@ namespace Store.Backup.Targets;
 /// <param name="Message">A description without untrusted content. Only its first line is reported.</param>
 sealed record RequestFailure(BackupFailure Kind, string Message)
 {
-    /// <summary>Whether the server answered that it is busy or failing for now, so that waiting can help.</summary>
+    /// <summary>Whether the server responded that it is busy or failing for now, so that waiting can help.</summary>
     public bool IsBusy { get; init; }
 
     /// <summary>See <see cref="BackupException.IsLocked"/>.</summary>

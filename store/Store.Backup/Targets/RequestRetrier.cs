@@ -11,8 +11,8 @@ namespace Store.Backup.Targets;
 /// </summary>
 /// <remarks>
 /// Every transient failure gets a few attempts. <see cref="LocationOptions.Server.Patience"/> extends them only if the
-/// server says that it is busy, or if the connection fails to a server that has answered before. Otherwise, the likely
-/// cause is a wrong setting.
+/// server reports that it is busy, or if the connection fails to a server that has responded before. Otherwise, the
+/// likely cause is a wrong setting.
 /// </remarks>
 /// <param name="connector">Describes failures that occur before a response is received.</param>
 /// <param name="failureOf">

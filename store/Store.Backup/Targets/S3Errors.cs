@@ -89,7 +89,7 @@ static class S3Errors
         };
 
     /// <summary>
-    /// Includes the conflict between concurrent conditional writes. It does not tell whether either write succeeded,
+    /// Includes the conflict between concurrent conditional writes. It does not show whether either write succeeded,
     /// which only a retry finds out.
     /// </summary>
     static bool IsBusy(AmazonServiceException response) =>

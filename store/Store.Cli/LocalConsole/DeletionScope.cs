@@ -5,7 +5,7 @@ using Store.Protocol.LocalConsole;
 
 namespace Store.Cli.LocalConsole;
 
-/// <summary>Tells the console which keys a group has deleted, by the rule of the suggested command.</summary>
+/// <summary>Determines which keys a group has deleted, by the rule of the suggested command.</summary>
 static class DeletionScope
 {
     /// <exception cref="FormatException">The request has no group of plain keys.</exception>

@@ -16,7 +16,7 @@ public readonly record struct FieldHeader(ulong Tag, ulong Value)
     /// <summary>The number of bytes of the field that follow the header.</summary>
     public ulong ContentBytes => HasContent ? Value : 0;
 
-    /// <summary>Whether the header tells where the field ends. It does not for groups and invalid wire types.</summary>
+    /// <summary>Whether the header shows where the field ends. It does not for groups and invalid wire types.</summary>
     public bool HasKnownSize =>
         WireType is WireType.Varint or WireType.LengthDelimited or WireType.Fixed64 or WireType.Fixed32;
 }

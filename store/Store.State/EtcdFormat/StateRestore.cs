@@ -52,7 +52,7 @@ public sealed record RestoreOptions(long BumpRevision, bool MarkCompacted)
     /// <summary>Whether the backend was salvaged, so that any of its revisions may lack changes.</summary>
     public bool IsSalvaged { get; init; }
 
-    /// <summary>Receives the size of the state before the restore completes, and throws to refuse it.</summary>
+    /// <summary>Receives the size of the state before the restore completes, and throws to reject it.</summary>
     public Action<StateSize>? RequireRoom { get; init; }
 
     /// <summary>

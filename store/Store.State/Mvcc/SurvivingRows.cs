@@ -1,7 +1,7 @@
 namespace Store.State.Mvcc;
 
 /// <summary>
-/// Tells a scan in revision order which rows survive a compaction: the row of each key that was current at the
+/// Determines for a scan in revision order which rows survive a compaction: the row of each key that was current at the
 /// compacted revision, unless it is an older tombstone, and all later rows.
 /// </summary>
 /// <remarks>

@@ -38,7 +38,7 @@ sealed class LoadedBackups(Options options, RatioTable table, NodesRun run, Acti
             await backups.CompareRestoresAsync(target.Cluster, location, window);
     }
 
-    /// <summary>Waits until the agent takes a full backup by itself.</summary>
+    /// <summary>Waits until the agent takes a full backup automatically.</summary>
     async Task<Window> ObserveAsync(EncryptedLocation location)
     {
         var (first, started) = (await agent.WaitForFullAsync(after: null), Stopwatch.GetTimestamp());

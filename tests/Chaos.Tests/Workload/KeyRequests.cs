@@ -59,7 +59,7 @@ static class KeyRequests
 
     /// <summary>
     /// Writes a key through one member, and then asks another about it in each way that can bypass the log. The swap
-    /// expects the new revision, so it fails on a member that answers without having the write.
+    /// expects the new revision, so it fails on a member that responds without having the write.
     /// </summary>
     public static async Task ReadAfterWriteAsync(Client writer, Host other)
     {

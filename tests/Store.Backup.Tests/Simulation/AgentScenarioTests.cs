@@ -174,7 +174,7 @@ public sealed class AgentScenarioTests
     }
 
     [Fact]
-    public async Task A_standby_takes_and_keeps_a_backup_that_only_it_was_asked_for()
+    public async Task A_standby_takes_and_keeps_a_backup_that_was_requested_only_from_it()
     {
         await using var cluster = new SimulatedCluster();
         await cluster.WriteForAsync(TimeSpan.FromSeconds(10));

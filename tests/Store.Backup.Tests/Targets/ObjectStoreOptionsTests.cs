@@ -37,7 +37,7 @@ public sealed class ObjectStoreOptionsTests
     [InlineData("/backups", "2026-01-02T03:00:00Z", "requires a bucket with versioning")]
     [InlineData("s3://a", "2026-01-02T03:00:00", "must be a time with a time zone")]
     [InlineData("s3://a", "2999-01-02T03:00:00Z", "is in the future")]
-    public void A_time_that_cannot_be_honored_is_refused(string location, string time, string expected) =>
+    public void A_time_that_cannot_be_honored_is_rejected(string location, string time, string expected) =>
         Assert.Contains(
             expected,
             Assert.Throws<ConfigurationException>(() => Read(location, time)).Message,
@@ -45,7 +45,7 @@ public sealed class ObjectStoreOptionsTests
         );
 
     [Fact]
-    public void The_agent_refuses_a_past_location()
+    public void The_agent_rejects_a_past_location()
     {
         var result = Shell.Run(Binaries.Store, "agent", "--location-as-of=2026-01-02T03:00:00Z");
         Assert.NotEqual(0, result.ExitCode);

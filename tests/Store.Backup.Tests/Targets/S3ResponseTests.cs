@@ -67,7 +67,7 @@ public sealed class S3ResponseTests : IDisposable
     }
 
     [Fact]
-    public async Task A_command_outlasts_throttling_and_says_so_but_the_agent_gives_up()
+    public async Task A_command_outlasts_throttling_and_reports_it_but_the_agent_gives_up()
     {
         await using var server = await StartAsync(
             (http, number) => number <= 12 ? FailAsync(http, 503, "SlowDown") : SendAsync(http, [7])
@@ -90,7 +90,7 @@ public sealed class S3ResponseTests : IDisposable
     }
 
     [Fact]
-    public async Task A_command_waits_only_for_a_server_that_has_answered_before()
+    public async Task A_command_waits_only_for_a_server_that_has_responded_before()
     {
         await using var server = await StartAsync(
             (http, number) =>
@@ -139,7 +139,7 @@ public sealed class S3ResponseTests : IDisposable
     [InlineData(403, "RetentionPolicyNotMet", "", true)]
     [InlineData(409, "ObjectLockedByBucketPolicy", "", true)]
     [InlineData(403, "AccessDenied", "Access Denied", false)]
-    public async Task A_refusal_is_not_retried_and_tells_whether_a_lock_caused_it(
+    public async Task A_rejection_is_not_retried_and_shows_whether_a_lock_caused_it(
         int status,
         string code,
         string message,

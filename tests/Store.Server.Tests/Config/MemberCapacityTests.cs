@@ -14,7 +14,7 @@ public sealed class MemberCapacityTests
     [InlineData(3, "--quota-backend-bytes=100000")]
     [InlineData(60, "--quota-backend-bytes=0")]
     [InlineData(200, "--quota-backend-bytes=0")]
-    public void A_restore_refuses_what_a_dry_run_refuses(int keys, string quota)
+    public void A_restore_rejects_what_a_dry_run_rejects(int keys, string quota)
     {
         var member = CommandLine.Read(["--memory-budget=256MiB", quota]);
         var options = MemberCapacity.Limit(RestoreOptions.Default, member, knowsQuota: true);

@@ -258,7 +258,7 @@ public class DiscoveryTests
     public async Task An_SRV_record_whose_target_is_a_pointer_to_itself_is_ignored() =>
         Assert.Empty(await FindWithTargetAsync([0xC0, 39]));
 
-    /// <summary>Looks up a name on a server that answers with one SRV record.</summary>
+    /// <summary>Looks up a name on a server that responds with one SRV record.</summary>
     /// <param name="target">The encoded name in the record.</param>
     static async Task<SrvTarget[]> FindWithTargetAsync(byte[] target)
     {

@@ -19,7 +19,7 @@ public sealed class SrvResolverTests
     }
 
     [Fact]
-    public async Task The_next_server_is_asked_after_a_server_failure_but_not_about_a_missing_name()
+    public async Task The_next_server_is_queried_after_a_server_failure_but_not_about_a_missing_name()
     {
         const string Failing = $"example.{FakeDnsServer.FailingDomain}";
         using var first = new FakeDnsServer([]);

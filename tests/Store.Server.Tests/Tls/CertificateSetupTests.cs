@@ -42,7 +42,7 @@ public sealed class CertificateSetupTests
     [InlineData("an Ed25519 leaf")]
     [InlineData("a leaf with 1024 bits")]
     [InlineData("a leaf that is signed with SHA-1")]
-    public void A_certificate_that_cannot_be_presented_is_refused_with_the_cause(string name)
+    public void A_certificate_that_cannot_be_presented_is_rejected_with_the_cause(string name)
     {
         var setup = new CertificateSetup(new Random(1), CertificateVariation.All.Single(each => each.Name == name));
         var (chain, key, _) = setup.Encode();

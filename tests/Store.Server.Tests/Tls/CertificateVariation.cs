@@ -27,7 +27,7 @@ sealed record CertificateVariation(string Name, ValidAs Verdict, Action<Certific
     /// </summary>
     public bool ReplacesIssuer { get; init; }
 
-    /// <summary>Part of the error with which the store may refuse to present the certificate.</summary>
+    /// <summary>Part of the error with which the store may reject its own certificate.</summary>
     public string? Refusal { get; init; }
 
     public static IReadOnlyList<CertificateVariation> All { get; } =

@@ -9,7 +9,7 @@ using Org.BouncyCastle.Security;
 
 namespace Store.Server.Tests;
 
-/// <summary>A key pair that also signs with the algorithms that .NET refuses or lacks.</summary>
+/// <summary>A key pair that also signs with the algorithms that .NET rejects or lacks.</summary>
 sealed class TestKey(byte[] pkcs8, AsymmetricKeyParameter publicKey)
 {
     static readonly ConcurrentDictionary<(int Bits, string Owner), TestKey> RsaKeys = [];

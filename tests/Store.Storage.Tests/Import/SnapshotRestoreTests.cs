@@ -178,7 +178,7 @@ public sealed class SnapshotRestoreTests : IDisposable
     [Theory]
     [InlineData(1_000)]
     [InlineData(long.MaxValue)]
-    public void A_refused_restore_reports_its_whole_size_and_leaves_nothing(long maxIndexBytes)
+    public void A_rejected_restore_reports_its_whole_size_and_leaves_nothing(long maxIndexBytes)
     {
         Directory.CreateDirectory(Target);
         var options = RestoreOptions.Default with
