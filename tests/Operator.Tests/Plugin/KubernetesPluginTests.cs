@@ -381,16 +381,16 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             cancellationToken: Cancellation
         );
         var uid = (string)Assert.Single(await ListAsync("storerestores"))!["metadata"]!["uid"]!;
-        await SetStatusAsync(
-            new StoreClusterStatus
-            {
-                BootstrappedAt = serves ? World.Now : null,
-                InPlaceRestore = new() { Name = "back", Uid = uid },
-            }
-        );
+        var status = new StoreClusterStatus
+        {
+            BootstrappedAt = serves ? World.Now : null,
+            InPlaceRestore = new() { Name = "back", Uid = uid },
+        };
+        await SetStatusAsync(JsonNode.Parse(KubernetesJson.Serialize(status))!);
 
         var result = await plugin.RunAsync($"cancel-restore orders --wait=false --yes={yes}");
 
+        Assert.Equal(expected is null, result.Error.Contains("use --yes to confirm", StringComparison.Ordinal));
         Assert.Equal(expected is null ? 1 : 0, result.ExitCode);
         Assert.Equal(expected, (string?)Assert.Single(await ListAsync("storerestores"))!["spec"]!["cancel"]);
     }
