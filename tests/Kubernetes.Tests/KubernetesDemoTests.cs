@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
+using k8s;
+using k8s.Models;
 using Xunit;
 
 namespace Kubernetes.Tests;
@@ -54,6 +56,19 @@ public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper o
             .Select(member => member.GetProperty("name").GetString());
         Assert.Contains(status.GetProperty("leader").GetString(), names);
         Assert.All(["Ready", "Available"], type => Assert.Equal("True", Condition(status, type)));
+    }
+
+    [Fact]
+    public async Task The_operator_and_the_members_run_with_proxy_variables_and_default_limits()
+    {
+        var pods = await Kubectl.ReadAsync(api => api.ListPodForAllNamespacesAsync(cancellationToken: Cancellation));
+        var strict = pods.Items.Where(pod => pod.Namespace() is "default" or "store-system").ToList();
+        Assert.Equal(2, strict.DistinctBy(pod => pod.Namespace()).Count());
+        Assert.All(strict.SelectMany(pod => pod.Spec.Containers), container =>
+        {
+            Assert.Contains(container.Env, each => each is { Name: "HTTPS_PROXY", Value: StrictNamespace.Proxy });
+            Assert.Contains("ephemeral-storage", container.Resources.Limits);
+        });
     }
 
     [Fact]

@@ -10,14 +10,18 @@ public sealed class KubernetesInstallation : ICollectionFixture<KubernetesDemo>;
 
 /// <summary>
 /// Starts a cluster with three nodes, points kubectl and Helm to it, and installs the operator with <c>make demo</c>.
-/// The images contain the programs that <c>make build</c> has put in out/.
+/// The images contain the programs that <c>make build</c> has put in out/. The default namespace and the operator's are
+/// <see cref="StrictNamespace">strict</see>.
 /// </summary>
 public sealed class KubernetesDemo : IAsyncLifetime
 {
     public static readonly string[] Nodes = ["node-1", "node-2", "node-3"];
 
     public static LocalKubernetes Cluster { get; } =
-        new($"demo-{LocalKubernetes.DemoNetwork}", LocalKubernetes.DemoNetwork);
+        new($"demo-{LocalKubernetes.DemoNetwork}", LocalKubernetes.DemoNetwork)
+        {
+            ApiServerArguments = StrictNamespace.ApiServerArguments,
+        };
 
     /// <summary>The output of <c>make demo</c>.</summary>
     public string Output { get; private set; } = "";
@@ -26,6 +30,9 @@ public sealed class KubernetesDemo : IAsyncLifetime
     {
         await Cluster.StartAsync(Nodes.Length);
         await Cluster.UseAsDefaultAsync();
+        await StrictNamespace.InstallAsync();
+        await StrictNamespace.CreateAsync("default");
+        await StrictNamespace.CreateAsync("store-system");
         var variables = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["PROGRAMS"] = "made",

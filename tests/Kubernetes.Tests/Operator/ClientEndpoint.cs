@@ -1,11 +1,12 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using System.Text.Json.Nodes;
 
 namespace Kubernetes.Tests;
 
 /// <summary>
-/// The client Service of a StoreCluster, with the credentials from the Secret that the cluster's status references.
+/// The client Service of a StoreCluster, with the credentials from its client Secret or from the provided Secret.
 /// </summary>
 /// <param name="Url">
 /// The URL with the Service's IP address, because this process cannot resolve cluster DNS names.
@@ -20,13 +21,12 @@ sealed record ClientEndpoint(string Url, string ServerName, string? Credentials)
     public static async Task<ClientEndpoint> OpenAsync(string cluster, string address)
     {
         var (hostAndPort, serverName) = (new Uri(address).Authority, $"{cluster}.default.svc");
-        var status = (await Kubectl.ReadAsync("storeclusters", cluster)).GetProperty("status");
-        if (!status.TryGetProperty("clientSecretName", out var secret))
+        var json = JsonObject.Create(await Kubectl.ReadAsync("storeclusters", cluster))!;
+        var provided = json["spec"]!["tls"]?["client"]?["issuer"]?["provided"]?["memberSecretRef"]!["name"];
+        if ((string?)(json["status"]!["clientSecretName"] ?? provided) is not { } secret)
             return new($"http://{hostAndPort}", serverName, null);
         var directory = Directory.CreateDirectory(Path.Combine(Repository.Root, "out/test/tls", cluster));
-        foreach (
-            var entry in (await Kubectl.GetAsync("secret", secret.GetString()!)).GetProperty("data").EnumerateObject()
-        )
+        foreach (var entry in (await Kubectl.GetAsync("secret", secret)).GetProperty("data").EnumerateObject())
             await File.WriteAllTextAsync(
                 Path.Combine(directory.FullName, entry.Name),
                 Encoding.UTF8.GetString(entry.Value.GetBytesFromBase64())
@@ -54,6 +54,8 @@ sealed record ClientEndpoint(string Url, string ServerName, string? Credentials)
         if (Credentials is null)
             return new();
         var certificate = X509Certificate2.CreateFromPemFile($"{Credentials}/tls.crt", $"{Credentials}/tls.key");
+        var chain = new X509Certificate2Collection();
+        chain.ImportFromPemFile($"{Credentials}/tls.crt");
         var trust = new X509ChainPolicy
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
@@ -64,7 +66,7 @@ sealed record ClientEndpoint(string Url, string ServerName, string? Credentials)
         {
             SslOptions = new SslClientAuthenticationOptions
             {
-                LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate,
+                ClientCertificateContext = SslStreamCertificateContext.Create(certificate, chain, offline: true),
                 CertificateChainPolicy = trust,
                 RemoteCertificateValidationCallback = (_, server, _, errors) =>
                     (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None

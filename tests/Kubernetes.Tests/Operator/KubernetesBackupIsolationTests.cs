@@ -51,6 +51,7 @@ public sealed class KubernetesBackupIsolationTests
         }
         finally
         {
+            await new CompanyCertificates(Name).DeleteAsync();
             await DeleteAsync($"storecluster/{Name}", $"storebackup/{Name}-recovered", $"pvc/{Name}", $"pv/{Name}");
         }
     }
@@ -63,14 +64,7 @@ public sealed class KubernetesBackupIsolationTests
         try
         {
             await ObjectServer.CreateSecretAsync(Name, "testsecret");
-            await Kubectl.ApplyAsync(
-                $$"""
-                apiVersion: v1
-                kind: LimitRange
-                metadata: {name: {{Name}}, namespace: default}
-                spec: {limits: [{type: Container, default: {ephemeral-storage: 50Mi} }]}
-                """
-            );
+            await StrictNamespace.LimitAsync("default", ephemeralStorage: "50Mi");
             await CreateClusterAsync(Name, bucket.Target(Name));
             var endpoint = await KubernetesDemo.ClientEndpointAsync(Name);
             await WriteRandomAsync(endpoint, mebibytes: 200);
@@ -99,8 +93,9 @@ public sealed class KubernetesBackupIsolationTests
         }
         finally
         {
+            await StrictNamespace.LimitAsync("default", StrictNamespace.EphemeralStorage);
+            await new CompanyCertificates(Name).DeleteAsync();
             await DeleteAsync(
-                $"limitrange/{Name}",
                 $"storecluster/{Name}",
                 $"storebackup/{Name}-rejected",
                 $"storebackup/{Name}-passed",
@@ -137,6 +132,8 @@ public sealed class KubernetesBackupIsolationTests
 
     static async Task CreateClusterAsync(string name, string target)
     {
+        var certificates = new CompanyCertificates(name);
+        await certificates.ProvideAsync();
         await Kubectl.ApplyAsync(
             $$"""
             apiVersion: storecluster.io/v1beta1
@@ -145,6 +142,7 @@ public sealed class KubernetesBackupIsolationTests
             spec:
               replicas: 3
               storage: {size: 2Gi, retentionPolicy: {whenDeleted: Delete} }
+              tls: {{certificates.Spec}}
               update: {minReadySeconds: 1}
               backup: {target: {{target}}, unencrypted: true, recoveryPointSeconds: 60}
             """

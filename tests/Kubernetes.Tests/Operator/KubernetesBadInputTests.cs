@@ -78,7 +78,7 @@ public sealed class KubernetesBadInputTests(ITestOutputHelper output)
     {
         await Kubectl.RunAsync(["delete", "namespace", .. Namespaces, "--ignore-not-found", "--timeout=110s"]);
         foreach (var space in Namespaces)
-            await Kubectl.RunAsync("create", "namespace", space);
+            await StrictNamespace.CreateAsync(space);
         try
         {
             await GrantCertificateAccessAsync($"{Namespace}-tls");

@@ -23,7 +23,7 @@ public sealed class KubernetesDependencyTests
         """;
 
     /// <summary>The client computes the address and the password's Secret as charts for Bitnami's etcd do.</summary>
-    const string Application = """
+    const string Application = $$$"""
         apiVersion: v1
         kind: Secret
         metadata: {name: {{ .Release.Name }}-etcd}
@@ -40,6 +40,7 @@ public sealed class KubernetesDependencyTests
             - name: client
               image: {{ .Values.etcd.tests.image }}
               workingDir: /tls
+              securityContext: {{{StrictNamespace.SecurityContext}}}
               command: [etcdctl, endpoint, health, --user=root, --cacert=ca.crt, --cert=tls.crt, --key=tls.key]
               args:
                 - --command-timeout=30s

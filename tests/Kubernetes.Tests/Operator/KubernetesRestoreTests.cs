@@ -14,7 +14,7 @@ public sealed class KubernetesRestoreTests(ITestOutputHelper output)
 
     static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(4);
 
-    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    static readonly CompanyCertificates Certificates = new(Name);
 
     [Fact]
     public async Task A_cluster_is_restored_in_place_to_a_point_in_time_while_the_operator_is_killed()
@@ -23,6 +23,7 @@ public sealed class KubernetesRestoreTests(ITestOutputHelper output)
         try
         {
             await ObjectServer.CreateSecretAsync(Secret, "testsecret");
+            await Certificates.ProvideAsync();
             await ApplyAsync(bucket);
             var before = await StoreClusterFixture.UntilAsync("ready members", StoreClusterFixture.Ready, Name);
             var endpoint = await KubernetesDemo.ClientEndpointAsync(Name);
@@ -74,6 +75,7 @@ public sealed class KubernetesRestoreTests(ITestOutputHelper output)
             await Kubectl.RunAsync("delete", "storerestore", RestoreName, "--ignore-not-found");
             await Kubectl.RunAsync("delete", "storecluster", Name, "--ignore-not-found", "--timeout=60s");
             await Kubectl.RunAsync("delete", "secret", Secret, "--ignore-not-found");
+            await Certificates.DeleteAsync();
         }
     }
 
@@ -86,6 +88,7 @@ public sealed class KubernetesRestoreTests(ITestOutputHelper output)
             spec:
               replicas: 3
               storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete} }
+              tls: {{Certificates.Spec}}
               backup:
                 target: {{bucket.Target(Secret)}}
                 encryptionKeySecretRef: {name: {{Secret}} }

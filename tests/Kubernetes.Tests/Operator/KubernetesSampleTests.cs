@@ -68,7 +68,7 @@ public sealed class KubernetesSampleTests
             );
         try
         {
-            await Kubectl.RunAsync("create", "namespace", Production);
+            await StrictNamespace.CreateAsync(Production);
             await Kubectl.ApplyAsync(sample);
             await StoreClusterFixture.UntilAsync(
                 "three ready members with backups",

@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Xunit;
 
@@ -13,17 +12,17 @@ namespace Kubernetes.Tests;
 public sealed class KubernetesTrustTests(ITestOutputHelper output)
 {
     const string Name = "rekeyed",
-        Peers = $"{Name}-peer-certificate",
-        Members = $"{Name}-member-certificate",
         ServerName = $"{Name}.default.svc";
+
+    static readonly CompanyCertificates Certificates = new(Name);
 
     [Fact]
     public async Task The_CA_gets_a_new_key_and_a_member_restarts_while_clients_keep_writing()
     {
         using var first = new TestCA("first root");
         using var next = new TestCA("next root");
-        await ProvideAsync(Peers, first);
-        await ProvideAsync(Members, first);
+        await Certificates.ProvideAsync(Certificates.Peers, first);
+        await Certificates.ProvideAsync(Certificates.Members, first);
         await Kubectl.ApplyAsync(
             $$"""
             apiVersion: storecluster.io/v1beta1
@@ -31,9 +30,7 @@ public sealed class KubernetesTrustTests(ITestOutputHelper output)
             metadata: {name: {{Name}}, namespace: default}
             spec:
               storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete} }
-              tls:
-                client: {issuer: {provided: {memberSecretRef: {name: {{Members}} } } } }
-                peer: {issuer: {provided: {memberSecretRef: {name: {{Peers}} } } } }
+              tls: {{Certificates.Spec}}
             """
         );
         try
@@ -44,7 +41,7 @@ public sealed class KubernetesTrustTests(ITestOutputHelper output)
         finally
         {
             await Kubectl.RunAsync("delete", "storecluster", Name, "--timeout=60s");
-            await Kubectl.RunAsync("delete", "secret", Peers, Members);
+            await Certificates.DeleteAsync();
         }
     }
 
@@ -53,7 +50,7 @@ public sealed class KubernetesTrustTests(ITestOutputHelper output)
     {
         using var files = new CertificateDirectory();
         await using var client = await ConnectAsync(files, first, trusted: first.Pem);
-        await ProvideAsync(Peers, next);
+        await Certificates.ProvideAsync(Certificates.Peers, next);
         await RestartMemberAsync();
         await UntilValidAsync(status => TrustedCAs(status, "peer") is ["CN=next root"]);
         await client.WaitForNextWriteAsync();
@@ -63,7 +60,7 @@ public sealed class KubernetesTrustTests(ITestOutputHelper output)
 
         // Only the restart may have failed a write.
         var failures = client.Failures;
-        await ProvideAsync(Members, next);
+        await Certificates.ProvideAsync(Certificates.Members, next);
         var waiting = await StoreClusterFixture.UntilAsync(
             "the CA rotation to wait for clients",
             status => StoreClusterFixture.Reason(status, "CertificatesReady") == "CARotationPending",
@@ -120,28 +117,6 @@ public sealed class KubernetesTrustTests(ITestOutputHelper output)
             where ca.GetProperty("port").GetString() == port
             select ca.GetProperty("subject").GetString(),
         ];
-
-    /// <summary>Writes a Secret with a certificate from an intermediate CA, and only the root in ca.crt.</summary>
-    static async Task ProvideAsync(string secret, TestCA root)
-    {
-        using var intermediate = new TestCA($"{secret} issuer", root);
-        using var leaf = intermediate.Sign("members", hosts: [ServerName, $"*.{Name}-peers.default.svc"]);
-        using var key = leaf.GetECDsaPrivateKey()!;
-        var entries = new Dictionary<string, string>(StringComparer.Ordinal)
-        {
-            ["tls.crt"] = $"{leaf.ExportCertificatePem()}\n{intermediate.Pem}",
-            ["tls.key"] = key.ExportPkcs8PrivateKeyPem(),
-            ["ca.crt"] = root.Pem,
-        };
-        await Kubectl.ApplyAsync(
-            $$"""
-            apiVersion: v1
-            kind: Secret
-            metadata: {name: {{secret}}, namespace: default}
-            stringData: {{JsonSerializer.Serialize(entries)}}
-            """
-        );
-    }
 
     /// <summary>Starts a client whose connections last one second, so that it keeps performing handshakes.</summary>
     static async Task<WritingClient> ConnectAsync(CertificateDirectory files, TestCA issuer, string trusted)

@@ -15,6 +15,8 @@ public sealed class StoreClusterFixture : IAsyncLifetime
 
     static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(4);
 
+    static readonly CompanyCertificates Certificates = new(Name);
+
     WritingClient? client;
 
     /// <summary>The time from <c>kubectl apply</c> until the cluster was Ready.</summary>
@@ -24,6 +26,7 @@ public sealed class StoreClusterFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        await Certificates.ProvideAsync();
         var applied = Stopwatch.StartNew();
         await Kubectl.ApplyAsync(
             $$"""
@@ -33,6 +36,7 @@ public sealed class StoreClusterFixture : IAsyncLifetime
             spec:
               replicas: 3
               storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete, whenScaled: Delete} }
+              tls: {{Certificates.Spec}}
               update: {minReadySeconds: 1, memberTimeoutSeconds: 30}
               healing: {nodeLostAfterSeconds: 10}
             """
@@ -48,6 +52,7 @@ public sealed class StoreClusterFixture : IAsyncLifetime
             return;
         await client.DisposeAsync();
         await Kubectl.RunAsync("delete", "storecluster", Name, "--timeout=60s");
+        await Certificates.DeleteAsync();
     }
 
     /// <summary>

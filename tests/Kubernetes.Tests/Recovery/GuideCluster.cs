@@ -26,7 +26,9 @@ sealed class GuideCluster : IAsyncDisposable
 
     public GuideTenant Tenant { get; }
 
-    /// <summary>Returns a namespace that has only the root Secret.</summary>
+    CompanyCertificates Certificates => new("orders", Namespace);
+
+    /// <summary>Returns a namespace that has only the root Secret and the certificates.</summary>
     public static async Task<GuideCluster> PrepareAsync()
     {
         var cluster = new GuideCluster(await ObjectServer.StartAsync());
@@ -53,13 +55,12 @@ sealed class GuideCluster : IAsyncDisposable
         $"backup: {{target: {Bucket.Target("orders-backup")}, encryptionKeySecretRef: {{name: orders-backup}}}}";
 
     /// <summary>Creates the namespace, with a root password that no earlier one had.</summary>
-    public Task CreateNamespaceAsync() =>
-        RunAsync(
-            $"""
-            kubectl create namespace {Namespace}
-            kubectl create secret generic orders-root --from-literal=password=$(openssl rand -hex 16)
-            """
-        );
+    public async Task CreateNamespaceAsync()
+    {
+        await StrictNamespace.CreateAsync(Namespace);
+        await Certificates.ProvideAsync();
+        await RunAsync("kubectl create secret generic orders-root --from-literal=password=$(openssl rand -hex 16)");
+    }
 
     public Task CreateBackupSecretAsync(string keyFile) =>
         RunAsync(
@@ -75,7 +76,8 @@ sealed class GuideCluster : IAsyncDisposable
             apiVersion: storecluster.io/v1beta1
             kind: StoreCluster
             metadata: {name: orders}
-            spec: {update: {minReadySeconds: 1}, auth: {rootSecretRef: {name: orders-root} }, tenants: {}, {{spec}} }
+            spec: {update: {minReadySeconds: 1}, auth: {rootSecretRef: {name: orders-root} }, tenants: {},
+              tls: {{Certificates.PeerSpec}}, {{spec}} }
             ---
             apiVersion: storecluster.io/v1beta1
             kind: StoreTenant

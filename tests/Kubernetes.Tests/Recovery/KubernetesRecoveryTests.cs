@@ -174,6 +174,7 @@ public sealed class KubernetesRecoveryTests
                 - name: inspect
                   image: {{image}}
                   command: {{System.Text.Json.JsonSerializer.Serialize(Recovery.Find("store inspect").Split(' '))}}
+                  securityContext: {{StrictNamespace.SecurityContext}}
                   volumeMounts: [{name: data, mountPath: /data}]
             END
             kubectl wait pod inspect --for=jsonpath='{.status.phase}'=Succeeded --timeout=2m

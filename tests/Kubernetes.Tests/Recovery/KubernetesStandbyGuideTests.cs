@@ -69,11 +69,10 @@ public sealed class KubernetesStandbyGuideTests
     static async Task SetUpAsync(Workstation shell, ObjectServer bucket)
     {
         var key = await shell.RunAsync(Standby.Find("openssl rand -hex 32"));
-        await shell.RunAsync($"kubectl create namespace {Shop}");
+        await Task.WhenAll(new[] { Shop, East, West }.Select(StrictNamespace.CreateAsync));
         foreach (var site in new[] { East, West })
             await shell.RunAsync(
                 $$"""
-                kubectl create namespace {{site}}
                 kubectl create secret generic orders-root -n {{site}} --from-literal=password=secret
                 kubectl create secret generic orders-sites -n {{site}} --from-literal=replication.key={{key}}
                 kubectl create secret generic orders-backup -n {{site}} --from-literal=key={{key}} \

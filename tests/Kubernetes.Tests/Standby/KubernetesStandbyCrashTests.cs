@@ -17,6 +17,7 @@ public sealed class KubernetesStandbyCrashTests(ITestOutputHelper output)
         await using var pair = new StandbyPair(Namespace);
         await CreateSitesAsync(pair);
         await RouteAsync(East);
+        await StrictNamespace.RelaxAsync(Namespace);
         await using var server = await HostedApiServer.StartAsync(Namespace, $"https://{Primary}:2379", "client");
         await using var crashing = await CrashingOperator.StartAsync();
 

@@ -13,7 +13,7 @@ sealed class StandbyPair(string @namespace) : IAsyncDisposable
     public async Task PrepareAsync()
     {
         await DeleteAsync("--wait=true");
-        await Kubectl.RunAsync("create", "namespace", @namespace);
+        await StrictNamespace.CreateAsync(@namespace);
         await Kubectl.RunAsync(
             "create",
             "secret",

@@ -57,12 +57,9 @@ sealed class MovingControlPlane(string plane, ITestOutputHelper output)
 
     async Task CreateClusterAsync(string @namespace, string other)
     {
+        await StrictNamespace.CreateAsync(@namespace);
         await Kubectl.ApplyAsync(
             $$"""
-            apiVersion: v1
-            kind: Namespace
-            metadata: {name: {{@namespace}} }
-            ---
             apiVersion: v1
             kind: Secret
             metadata: {name: root, namespace: {{@namespace}} }

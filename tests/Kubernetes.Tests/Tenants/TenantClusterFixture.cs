@@ -25,7 +25,8 @@ public sealed class TenantClusterFixture : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         await DeleteNamespacesAsync("--wait=true");
-        await CreateNamespaceAsync(Namespace);
+        await StrictNamespace.CreateAsync(Namespace);
+        await Kubectl.RunAsync("label", "namespace", Namespace, $"{Label}={Allowed}");
         var sample = Path.Combine(Repository.Root, "crds/examples/storecluster-kamaji.yaml");
         await Kubectl.RunAsync("apply", "-n", Namespace, "-f", sample);
         var patch =

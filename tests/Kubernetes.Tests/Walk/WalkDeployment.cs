@@ -41,7 +41,7 @@ sealed class WalkDeployment(string @namespace, ObjectServer bucket)
     public async Task CreateAsync()
     {
         await Kubectl.RunAsync("delete", "namespace", @namespace, "--ignore-not-found");
-        await Kubectl.RunAsync("create", "namespace", @namespace);
+        await StrictNamespace.CreateAsync(@namespace);
         await Kubectl.ApplyAsync(Manifests.All());
     }
 
