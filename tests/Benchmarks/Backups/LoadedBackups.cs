@@ -55,21 +55,26 @@ sealed class LoadedBackups(Options options, RatioTable table, NodesRun run, Acti
     async Task CompareLatenciesAsync()
     {
         var (quiet, busy, age) = (new LoadPeriod(), new LoadPeriod(), TimeSpan.Zero);
-        // The connections of the load warm up, or the agent finishes the work after its full backup.
-        await Task.Delay(options.BackupPeriod / 2, stop);
         for (var round = 0; round < options.Rounds; round++)
         {
-            quiet.Add(await MeasurePeriodAsync());
+            // The connections of the load warm up, or the agent finishes the work after its full backup.
+            await Task.Delay(options.BackupPeriod / 2, stop);
+            var without = await MeasurePeriodAsync();
             var period = MeasurePeriodAsync();
             while (!period.IsCompleted)
                 WorkloadBenchmark.Log($"{name}: full backup in {(await agent.TakeFullAsync()).TotalSeconds:N1} s");
-            busy.Add(await period);
+            var during = await period;
+            WorkloadBenchmark.Log($"{name}: write p99 {P99(during):N0} ms, and {P99(without):N0} ms before");
+            quiet.Add(without);
+            busy.Add(during);
         }
         if (quiet.FailedWrites + busy.FailedWrites is > 0 and var failed)
             throw new IOException($"{failed:N0} writes failed under the load of {name}.");
         var (busyP99, quietP99) = (busy.Writes.At(0.99), quiet.Writes.At(0.99));
         table.Add($"{name}: write p99 during full backups", busyP99, "quiet", quietP99, Goal.AtMost(1.5));
         table.Add($"{name}: greatest age of the recovery point", age);
+
+        static double P99(LoadPeriod period) => period.Writes.At(0.99).TotalMilliseconds;
 
         async Task<LoadPeriod> MeasurePeriodAsync()
         {

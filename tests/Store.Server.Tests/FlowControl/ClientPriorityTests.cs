@@ -11,24 +11,27 @@ public sealed class ClientPriorityTests
     readonly FakeTimeProvider time = new();
     long activity;
 
-    [Fact]
-    public void A_scan_runs_for_a_third_of_the_time_while_the_member_is_busy_and_all_the_time_otherwise()
+    [Theory]
+    [InlineData(1, 100)]
+    [InlineData(4, 400)]
+    [InlineData(1000, 900)]
+    public void A_scan_pauses_in_proportion_to_the_requests_up_to_a_limit(int requestsPerStep, int pausedSteps)
     {
         var priority = new ClientPriority(() => activity, time);
 
-        Assert.Equal(TimeSpan.Zero, Scan(priority, isBusy: false));
-        Assert.Equal(200 * Step, Scan(priority, isBusy: true));
-        Assert.Equal(TimeSpan.Zero, Scan(priority, isBusy: false));
+        Assert.Equal(TimeSpan.Zero, Scan(priority, requestsPerStep: 0));
+        Assert.Equal(pausedSteps * Step, Scan(priority, requestsPerStep));
+        Assert.Equal(TimeSpan.Zero, Scan(priority, requestsPerStep: 0));
     }
 
     /// <summary>Scans for 100 steps, and returns the sum of the pauses.</summary>
-    TimeSpan Scan(ClientPriority priority, bool isBusy)
+    TimeSpan Scan(ClientPriority priority, int requestsPerStep)
     {
         var paused = TimeSpan.Zero;
         for (var i = 0; i < 100; i++)
         {
             time.Advance(Step);
-            activity += isBusy ? 1 : 0;
+            activity += requestsPerStep;
             var pause = priority.NextPause();
             time.Advance(pause);
             paused += pause;
