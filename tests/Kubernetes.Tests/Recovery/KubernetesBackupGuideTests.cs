@@ -175,7 +175,7 @@ public sealed class KubernetesBackupGuideTests
         await cluster.UntilAsync($"{field} to cover {now:u}", status =>
             GuideCluster.IsHealthy(status)
             && status.TryGetProperty(field, out var location)
-            && location.TryGetProperty("lastRecoverableTime", out var covered)
+            && location.TryGetProperty("recoverableUntil", out var covered)
             && covered.GetDateTimeOffset() > now
         );
     }
