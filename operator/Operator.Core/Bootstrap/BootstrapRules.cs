@@ -37,6 +37,10 @@ static class BootstrapRules
             // Use a higher incarnation than that of any retained data, so that a reapplied StoreCluster resumes from
             // the new cluster's data.
             Incarnation = left.Count > 0 ? left.Max(data => data.Mark.Incarnation) + 1 : existing?.Incarnation,
+            RevisionFloor = RetainedData
+                .FindAll(view)
+                .FirstOrDefault(data => data.Mark.Token == existing?.Token)
+                ?.Mark.RevisionFloor,
             Bootstrap = BootstrapSource.Identify(view.Spec),
             Restore = view.Spec.Bootstrap?.Restore?.Backup is null ? null : (source as RestoreSource.Resolved)?.Restore,
         };
@@ -179,6 +183,7 @@ static class BootstrapRules
         return new MintToken(retained.Mark.Token, retained)
         {
             Incarnation = incarnation > 1 ? incarnation : null,
+            RevisionFloor = retained.Mark.RevisionFloor,
             Bootstrap = retained.Mark.Bootstrap,
         };
     }

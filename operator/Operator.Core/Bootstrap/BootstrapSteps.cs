@@ -23,6 +23,9 @@ public sealed record MintToken(string? Recovered, RetainedData? Retained = null)
 
     /// <summary>The incarnation, or <c>null</c> for the first incarnation.</summary>
     public int? Incarnation { get; init; }
+
+    /// <summary>The revision floor that the PVCs with the recovered token record.</summary>
+    public long? RevisionFloor { get; init; }
 }
 
 public sealed record RecordToken(string Token, MintToken Minted) : Step.Journal("assigning the cluster token")
@@ -35,6 +38,7 @@ public sealed record RecordToken(string Token, MintToken Minted) : Step.Journal(
             Bootstrap = Minted.Bootstrap,
             Restore = Minted.Restore,
             Incarnation = Minted.Incarnation,
+            RevisionFloor = Minted.RevisionFloor,
         };
         return Minted.Retained switch
         {

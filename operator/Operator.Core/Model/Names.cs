@@ -143,6 +143,9 @@ public static class Annotations
     /// <summary>The PVC annotation that contains a revision that the cluster has reached.</summary>
     public const string RevisionHighWater = "storecluster.io/revision-high-water";
 
+    /// <summary>The PVC annotation that contains a revision that the data must exceed before it is served.</summary>
+    public const string RevisionFloor = "storecluster.io/revision-floor";
+
     /// <summary>
     /// The StoreCluster annotation with which a user confirms that clients no longer depend on a client CA. Its value
     /// is the key ID of that CA.

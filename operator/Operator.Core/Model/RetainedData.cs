@@ -51,7 +51,10 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
                 )
                 .GroupBy(claim => claim.Mark!.Token, StringComparer.Ordinal)
                 .Select(same => new RetainedData(
-                    same.Select(claim => claim.Mark!).OrderByDescending(mark => mark.ClusterId is not null).First(),
+                    same.Select(claim => claim.Mark!)
+                        .OrderByDescending(mark => mark.ClusterId is not null)
+                        .ThenByDescending(mark => mark.RevisionFloor)
+                        .First(),
                     [.. same.Select(claim => claim.Name!.Value).Order()]
                 )
                 {

@@ -49,6 +49,9 @@ public sealed record VolumeIdentity(
     /// <inheritdoc cref="JournalStatus.RevisionHighWater"/>
     public long? RevisionHighWater { get; init; }
 
+    /// <inheritdoc cref="JournalStatus.RevisionFloor"/>
+    public long? RevisionFloor { get; init; }
+
     /// <summary>
     /// Whether the member's removal is complete. The cluster never resumes from the volume of a removed member.
     /// </summary>
@@ -65,6 +68,7 @@ public sealed record VolumeIdentity(
         )
         {
             RevisionHighWater = cluster.Status?.RevisionHighWater,
+            RevisionFloor = cluster.Status?.RevisionFloor,
         };
 
     /// <summary>
@@ -82,6 +86,7 @@ public sealed record VolumeIdentity(
             )
             {
                 RevisionHighWater = NumberOf<long>(claim, Annotations.RevisionHighWater),
+                RevisionFloor = NumberOf<long>(claim, Annotations.RevisionFloor),
             }
             : null;
 
@@ -106,5 +111,6 @@ public sealed record VolumeIdentity(
             [Annotations.Bootstrap] = Bootstrap,
             [Annotations.Removed] = Removed,
             [Annotations.RevisionHighWater] = RevisionHighWater?.ToString(CultureInfo.InvariantCulture),
+            [Annotations.RevisionFloor] = RevisionFloor?.ToString(CultureInfo.InvariantCulture),
         };
 }

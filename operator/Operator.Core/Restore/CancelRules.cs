@@ -11,12 +11,16 @@ namespace Operator.Core.Restore;
 /// 2. One status write brings back the token, cluster ID and members that the previous PVCs record. It also retires the
 ///    restored members, and sets a <see cref="RevisionFloor"/> if clients may have reached them.
 /// 3. The restored members stop. Their volumes stay until a user releases them.
-/// 4. The usual rules recreate the StatefulSets of the previous members, which needs no additional PVC.
+/// 4. The previous PVCs record the floor, so that it outlives the status.
+/// 5. The usual rules recreate the StatefulSets of the previous members, which needs no additional PVC.
 /// </remarks>
 static class CancelRules
 {
     public static Decision? Reconcile(Diagnosis diagnosis) =>
-        StopRestored(diagnosis.View) ?? RevisionFloor.Remove(diagnosis) ?? Begin(diagnosis);
+        StopRestored(diagnosis.View)
+        ?? RevisionFloor.Remove(diagnosis)
+        ?? RevisionFloor.MarkVolumes(diagnosis)
+        ?? Begin(diagnosis);
 
     static Decision? Begin(Diagnosis diagnosis)
     {

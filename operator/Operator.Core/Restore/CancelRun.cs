@@ -122,6 +122,16 @@ static class CancelRun
         );
         if (running is not null)
             return Canceling(status, $"waiting for pod {running.Name()} to terminate");
+        // Until a previous PVC has the floor, a StoreCluster that lost its status would resume the restored cluster.
+        if (
+            cluster.Status!.RevisionFloor is { } floor
+            && !context.Claims.Any(claim => RevisionFloor.IsOn(claim, floor))
+        )
+            return Canceling(
+                status,
+                "waiting for the operator to annotate the previous PVCs; see the conditions of StoreCluster"
+                    + $" {cluster.Name()}"
+            );
         var backups = canceled.BackupSetId is { } id ? $", and up to its last backup in backup set {id}" : "";
         var writes = canceled.MayHaveServed
             ? $". Any writes to the restored cluster remain only on its retained volumes{backups}"

@@ -2,6 +2,7 @@ using System.Globalization;
 using k8s.Models;
 using Operator.Core.Model;
 using Operator.Core.Replication;
+using Operator.Core.Storage;
 
 namespace Operator.Core.Restore;
 
@@ -21,6 +22,27 @@ sealed class RevisionFloor : Feature
         var variable = new V1EnvVar { Name = Variable, Value = floor.ToString(CultureInfo.InvariantCulture) };
         pod.Store.Env = [.. pod.Store.Env ?? [], variable];
     }
+
+    /// <summary>Copies the floor to the members' PVCs, from which a StoreCluster without status recovers it.</summary>
+    /// <remarks>
+    /// The same write raises the incarnation of the PVC, which makes such a StoreCluster prefer it to the restored
+    /// volumes. It must therefore follow the stop of the restored members, and precede the start of the previous ones.
+    /// </remarks>
+    public static Decision? MarkVolumes(Diagnosis diagnosis)
+    {
+        if (diagnosis.View is not { Status.RevisionFloor: { } floor, IsBootstrapped: true } view)
+            return null;
+        var mark = VolumeIdentity.Of(view.Cluster, view.Status.ClusterToken!);
+        return view.NextStep(
+            diagnosis
+                .Members.Where(member => member.Claim is { } claim && !IsOn(claim, floor))
+                .Select(member => ClaimRules.Mark(member, mark))
+                .OfType<Step>()
+        );
+    }
+
+    public static bool IsOn(V1PersistentVolumeClaim claim, long floor) =>
+        VolumeIdentity.Of(claim)?.RevisionFloor == floor;
 
     /// <summary>Removes the floor once the members serve. A site is already ready before its fork.</summary>
     public static Decision? Remove(Diagnosis diagnosis) =>

@@ -73,7 +73,7 @@ static class ClaimRules
     }
 
     /// <summary>Returns the step that annotates the member's PVC, or <c>null</c> if no change is needed.</summary>
-    static Step.MarkClaim? Mark(MemberHealth member, VolumeIdentity mark)
+    public static Step.MarkClaim? Mark(MemberHealth member, VolumeIdentity mark)
     {
         // Skip removed members. They never rejoin, but their StatefulSets can reappear in a stale cache.
         if (

@@ -1,4 +1,5 @@
 using Operator.Api;
+using Operator.Core.Model;
 using Xunit;
 using static Operator.Tests.Scenario;
 
@@ -64,6 +65,55 @@ public sealed class CancelRestoreTests : IDisposable
         Assert.True(Original.Revision > simulation.Store.Groups[1].Revision);
         Assert.Matches("remain only on its retained volumes.*backup set", Restore.Message);
         Assert.Contains("may contain writes", Assert.Single(Status.RetainedVolumes!).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [Tier2]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Revisions_are_skipped_if_the_status_is_lost_before_the_previous_members_start(bool keepsStatefulSets)
+    {
+        Start(replicas: 1, WithoutSafetyBackup);
+        RunUntilSucceeded();
+        var spec = simulation.Cluster(Cluster).Spec;
+        simulation.Kubernetes.MaxPods = 0;
+        Cancel(StoreRestoreSpec.DiscardWrites);
+        RunUntil(() => simulation.HasMember("orders-1"));
+
+        if (keepsStatefulSets)
+            simulation.DeleteOrphaning(Cluster);
+        else
+            simulation.Delete("storeclusters", Cluster);
+        simulation.Run(TimeSpan.FromSeconds(5));
+        simulation.Apply(Cluster, spec);
+        simulation.Run(TimeSpan.FromSeconds(10));
+        simulation.Kubernetes.MaxPods = int.MaxValue;
+        simulation.RunUntilSettled(Cluster);
+
+        Assert.Equal("orders-1", Assert.Single(Status.Members!).Name);
+        Assert.True(Original.Revision > simulation.Store.Groups[1].Revision);
+        Assert.Null(Status.RevisionFloor);
+        Assert.All(simulation.Table.List("persistentvolumeclaims"), claim =>
+            Assert.Null(claim["metadata"]!["annotations"]![Annotations.RevisionFloor])
+        );
+    }
+
+    [Fact]
+    [Tier2]
+    public void The_previous_members_do_not_start_until_their_volumes_record_the_revision_floor()
+    {
+        Start(replicas: 1, WithoutSafetyBackup);
+        RunUntilSucceeded();
+        simulation.Table.Forbidden.Add("PATCH persistentvolumeclaims");
+        simulation.Cancel(Name, StoreRestoreSpec.DiscardWrites);
+        simulation.Run(TimeSpan.FromSeconds(45));
+        Assert.False(simulation.HasMember("orders-1"));
+        Assert.Equal(StoreRestoreStatus.Canceling, Restore.Phase);
+        Assert.Contains("annotate the previous PVCs", Restore.Message, StringComparison.Ordinal);
+        Assert.Contains(Status.Conditions!, condition => condition.Reason == nameof(Reason.ObjectRejected));
+
+        simulation.Table.Forbidden.Clear();
+        AssertReturned();
     }
 
     public static TheoryData<string, bool> Stages =>

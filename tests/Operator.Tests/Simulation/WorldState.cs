@@ -236,7 +236,7 @@ static class WorldState
             );
             text = Regex.Replace(
                 text,
-                """(?<=--above-revision=|STORE_REVISION_FLOOR","value":")[0-9]+""",
+                """(?<=--above-revision=|STORE_REVISION_FLOOR","value":"|revision-floor":")[0-9]+""",
                 "N",
                 RegexOptions.None,
                 TimeSpan.FromSeconds(5)
