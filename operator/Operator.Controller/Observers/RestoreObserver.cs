@@ -1,3 +1,4 @@
+using System.Net;
 using k8s.Models;
 using Operator.Api;
 using Operator.Controller.Informers;
@@ -7,7 +8,7 @@ using Operator.Core.Restore;
 
 namespace Operator.Controller.Observers;
 
-/// <summary>Observes the StoreRestores of a cluster, and whether Kubernetes would admit the volume of a seed.</summary>
+/// <summary>Observes the StoreRestores of a cluster, and whether Kubernetes would admit their new volumes.</summary>
 sealed class RestoreObserver(KubeApi api, Caches caches)
 {
     public RestoreObservation ReadCaches(StoreCluster cluster)
@@ -37,14 +38,18 @@ sealed class RestoreObserver(KubeApi api, Caches caches)
     }
 
     /// <summary>Adds what must not come from a cache, because members stop as a result.</summary>
-    public async Task<ClusterView> AddLiveStateAsync(ClusterView view, CancellationToken cancellation) =>
-        view.With(
-            view.Restore with
-            {
-                IsStartedDeleted = await IsStartedDeletedAsync(view, cancellation),
-                VolumeRejection = await CheckVolumeAsync(view, cancellation),
-            }
-        );
+    public async Task<ClusterView> AddLiveStateAsync(ClusterView view, CancellationToken cancellation)
+    {
+        var observed = view.Restore with { IsStartedDeleted = await IsStartedDeletedAsync(view, cancellation) };
+        if (RestoreRules.VolumeToCheck(view) is not { } claim)
+            return view.With(observed);
+        var quotas = await api.ListAsync<V1ResourceQuota>(view.Namespace, labels: null, fields: null, cancellation);
+        // Without the permission to list quotas, only the dry run is used.
+        var rejection = quotas.Error is { Status: not HttpStatusCode.Forbidden } error
+            ? new(Reason.RestorePending, $"no member is stopped until the ResourceQuotas can be read: {error.Detail}")
+            : await CheckVolumeAsync(claim, cancellation);
+        return view.With(observed with { VolumeRejection = rejection, Quotas = [.. quotas.Value?.Items ?? []] });
+    }
 
     /// <summary>A StoreRestore is also missing from the cache if it is unreadable, or if the watch lags.</summary>
     async Task<bool> IsStartedDeletedAsync(ClusterView view, CancellationToken cancellation)
@@ -57,12 +62,9 @@ sealed class RestoreObserver(KubeApi api, Caches caches)
             : live.Uid() != started.Uid || live.Metadata.DeletionTimestamp is not null;
     }
 
-    async Task<Decision.Decline?> CheckVolumeAsync(ClusterView view, CancellationToken cancellation)
+    async Task<Decision.Decline?> CheckVolumeAsync(V1PersistentVolumeClaim claim, CancellationToken cancellation)
     {
-        if (
-            RestoreRules.VolumeToCheck(view) is not { } claim
-            || await api.DryRunAsync(claim, cancellation) is not { } error
-        )
+        if (await api.DryRunAsync(claim, cancellation) is not { } error)
             return null;
         var message = $"no member is stopped, because Kubernetes rejects PVC {claim.Name()}: {error.Detail}";
         return error.ExceedsQuota

@@ -25,6 +25,9 @@ public sealed record RestoreObservation : Observation.OfRestore
     /// </summary>
     public Decision.Decline? VolumeRejection { get; init; }
 
+    /// <summary>The ResourceQuotas of the namespace. They are read together with that dry run.</summary>
+    public IReadOnlyList<V1ResourceQuota> Quotas { get; init; } = [];
+
     /// <summary>The StoreRestore that started the current incarnation, if it is cached.</summary>
     public StoreRestore? Started { get; init; }
 

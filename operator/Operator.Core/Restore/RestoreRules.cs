@@ -10,8 +10,8 @@ namespace Operator.Core.Restore;
 /// next incarnation of the cluster.
 /// </summary>
 /// <remarks>
-/// 1. A StoreRestore has been confirmed. The old volumes remain, so Kubernetes must admit an additional PVC. As long as
-///    a quota rejects that PVC, or the <see cref="SourceCheck"/> has not passed, the old members keep serving. They are
+/// 1. A StoreRestore has been confirmed. The old volumes remain, so Kubernetes must admit additional PVCs. As long as
+///    a quota has no room for them, or the <see cref="SourceCheck"/> has not passed, the old members serve. They are
 ///    then quiesced for the final safety backup (see <see cref="QuiesceRules"/>). After that, the UID of the
 ///    StoreRestore is recorded in the status as the new cluster token, together with the new incarnation, the restore
 ///    source, and the revision that the restored cluster must exceed. All later steps belong to the new incarnation.
@@ -72,16 +72,20 @@ public static class RestoreRules
     {
         var view = diagnosis.View;
         var begin = new BeginInPlaceRestore(source, CreateStatus(view, restore, restore.Status!));
+        var rejection = RestoreQuota.Require(view) ?? view.Restore.VolumeRejection;
         // The checks have passed, and the Quiesce rule has waited for the backup. The quota may have filled up since.
         if (view.Status.Quiesce is not null)
-            return view.Restore.VolumeRejection?.Reason == Reason.QuotaExceeded ? new EndQuiesce() : begin;
+            return rejection?.Reason == Reason.QuotaExceeded ? new EndQuiesce() : begin;
         var mustQuiesce = QuiesceRules.IsRequired(restore, view.Cluster);
         // The status was lost, and the members that are serving must be found again first.
         if (mustQuiesce && !view.IsBootstrapped)
             return null;
         if (view.IsBootstrapped && FindDataAtRisk(diagnosis) is { } risk)
             return new Decision.Decline(Reason.VolumeDeleting, risk);
-        if ((view.Restore.VolumeRejection ?? SourceCheck.Require(view, restore, source)) is { } check)
+        // A cluster that is down needs only the seed's volume to start.
+        if (!mustQuiesce && RestoreQuota.IsClusterDown(diagnosis))
+            rejection = view.Restore.VolumeRejection;
+        if ((rejection ?? SourceCheck.Require(view, restore, source)) is { } check)
             return check;
         return mustQuiesce ? QuiesceRules.Start(view, restore) : begin;
     }

@@ -3,7 +3,6 @@ using Operator.Api;
 using Operator.Core.Backup;
 using Operator.Core.Model;
 using Operator.Core.Replication;
-using Operator.Core.Storage;
 
 namespace Operator.Core.Restore;
 
@@ -165,7 +164,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
             return planned with
             {
                 Phase = StoreRestoreStatus.AwaitingConfirmation,
-                Message = ConfirmationPrompt(restore.Spec, cluster, planned) + QuotaWarning(cluster, context),
+                Message = ConfirmationPrompt(restore.Spec, cluster, planned) + RestoreQuota.Warning(cluster, context),
             };
         return SafetyBackup.IsNeeded(restore.Spec, cluster)
             ? planned with
@@ -200,19 +199,6 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
             + $" be removed from the cluster{kept}. The cluster is unavailable until the restore completes, and its"
             + $" current volumes are retained until you release them"
             + SiteAdvice.BeforeRepair(cluster);
-    }
-
-    static string QuotaWarning(StoreCluster cluster, RestoreContext context)
-    {
-        var storage = cluster.Spec.Storage;
-        // Without a class in the spec, the existing volumes show which one is the default.
-        var storageClass = storage.StorageClassName
-            ?? context.Claims.MaxBy(claim => claim.CreationTimestamp())?.Spec?.StorageClassName;
-        var size = storage.Size.ToResourceQuantity().ToDecimal();
-        return VolumeQuota.Shortfall(context.Quotas, storageClass, size, cluster.Spec.Replicas) is { } shortfall
-            ? $". {shortfall}, so raise that quota first. The restore needs one volume to start, and members without"
-                + " room join only after you release the previous volumes"
-            : "";
     }
 
     static long? RevisionOf(RestoreContext context) =>

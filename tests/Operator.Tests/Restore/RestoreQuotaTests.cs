@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Restore;
@@ -57,6 +58,63 @@ public sealed class RestoreQuotaTests
         simulation.Table.MaxClaims = null;
         simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
     }
+
+    [Theory]
+    [Tier2]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_members_serve_until_the_quota_has_room_for_all_new_volumes(bool fillsWhileQuiesced)
+    {
+        using var simulation = new Simulation();
+        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(3));
+        simulation.Restore("back", Scenario.FirstRestore);
+        if (fillsWhileQuiesced)
+            simulation.RunUntilQuiescedWithStuckAgents("back");
+        LeaveRoomForOneVolume(simulation);
+        simulation.Store.Backups.Stuck = false;
+        simulation.Run(TimeSpan.FromMinutes(1));
+
+        var status = simulation.Cluster(Scenario.Cluster).Status!;
+        Assert.Equal((null, null, 3), (status.InPlaceRestore, status.Quiesce, status.ReadyReplicas));
+        Assert.Matches(
+            "ResourceQuota team .*room for 1 of the 3 new volumes. Raise that quota",
+            simulation.Restore("back").Status!.Message
+        );
+
+        simulation.Delete("resourcequotas", "team");
+        simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
+    }
+
+    [Fact]
+    [Tier2]
+    public void A_cluster_that_has_lost_its_quorum_needs_room_for_only_one_volume()
+    {
+        using var simulation = new Simulation();
+        void RunUntil(Func<bool> reached) =>
+            simulation.RunUntil(reached, TimeSpan.FromMinutes(10), () => simulation.Describe(Scenario.Cluster));
+        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(3));
+        LeaveRoomForOneVolume(simulation);
+        simulation.Restore("back", Scenario.FirstRestore with { SafetyBackup = StoreRestoreSpec.None });
+        RunUntil(() => simulation.Restore("back").Status?.Message?.Contains("Raise", StringComparison.Ordinal) == true);
+
+        simulation.Safety.RecordDisruption();
+        simulation.Kubernetes.Crashing.UnionWith(["orders-1-0", "orders-2-0"]);
+
+        RunUntil(() => simulation.HasMember("orders-4"));
+        Assert.Equal("back", simulation.Cluster(Scenario.Cluster).Status!.InPlaceRestore!.Name);
+    }
+
+    static void LeaveRoomForOneVolume(Simulation simulation) =>
+        simulation.Table.Create(
+            "resourcequotas",
+            Yaml.Read<JsonObject>(
+                $$"""
+                metadata: {name: team, namespace: {{Simulation.Namespace}} }
+                spec: {hard: {persistentvolumeclaims: '4'} }
+                status: {used: {persistentvolumeclaims: '3'} }
+                """
+            )
+        );
 
     [Fact]
     [Tier2]
