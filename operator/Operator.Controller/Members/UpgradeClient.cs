@@ -41,11 +41,15 @@ sealed class UpgradeClient(MemberSession member)
             )
         );
 
-    static UpgradeState? Read(UpgradeStatus status) =>
-        status.FeatureLevel == 0
+    /// <summary>
+    /// The store's available level drops while a new member has not started, as if that member ran an older version.
+    /// Only the members that have published their level count here.
+    /// </summary>
+    static UpgradeState? Read(UpgradeStatus status)
+    {
+        var published = status.Members.Select(each => each.MaxFeatureLevel).Where(level => level > 0).ToList();
+        return status.FeatureLevel == 0 || published.Count == 0
             ? null
-            : new(
-                checked((int)status.FeatureLevel),
-                checked((int)Math.Max(status.FeatureLevel, status.AvailableLevel))
-            );
+            : new(checked((int)status.FeatureLevel), checked((int)Math.Max(status.FeatureLevel, published.Min())));
+    }
 }

@@ -10,7 +10,7 @@ namespace Operator.Core.Backup;
 sealed class BackupFeature : Feature
 {
     public override IEnumerable<string?> Validate(StoreCluster cluster) =>
-        [SecondLocation.Validate(cluster.Spec.Backup)];
+        [SecondLocation.Validate(cluster.Spec.Backup), BackupSupport.Validate(cluster)];
 
     public override IEnumerable<IKubernetesObject<V1ObjectMeta>> Children(ClusterView view) =>
         view.SeparateAgents.Select(agent => agent.StatefulSet);

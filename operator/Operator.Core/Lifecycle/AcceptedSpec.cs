@@ -46,6 +46,7 @@ public static class AcceptedSpec
             Spec = spec with
             {
                 Paused = cluster.Spec.Paused,
+                Backup = BackupSupport.Supported(spec.Backup, cluster.Status),
                 Storage = spec.Storage with
                 {
                     RetentionPolicy = MostConservative(

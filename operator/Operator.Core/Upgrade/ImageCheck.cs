@@ -7,8 +7,9 @@ using Store.Protocol;
 namespace Operator.Core.Upgrade;
 
 /// <summary>
-/// Checks in a separate pod that a requested image supports the cluster's feature level, and then makes it the
-/// <see cref="AcceptedImage"/>. The check uses the last known level, so it also works while the cluster is down.
+/// Checks in a separate pod that a requested image supports the cluster's feature level and backup settings, and then
+/// makes it the <see cref="AcceptedImage"/>. The check uses the last known level, so it also works while the cluster is
+/// down.
 /// </summary>
 static class ImageCheck
 {
@@ -37,7 +38,7 @@ static class ImageCheck
         if (DesiredPod(view) is not { } desired)
             return new(UpgradeReasons.CheckingImage, $"waiting for the cluster's feature level, to check {image}");
         if (view.ImageCheckPod is { } pod && IsCurrent(pod, desired))
-            return Describe(pod, image);
+            return Describe(view, pod, image);
         return
             view.RejectedSteps.GetValueOrDefault(new Step.Apply(desired).Identity()) is { IsPersistent: true } rejected
             ? new(
@@ -47,10 +48,16 @@ static class ImageCheck
             : Checking(desired, image);
     }
 
-    static Decision.Decline Describe(V1Pod pod, string image) =>
+    static Decision.Decline Describe(ClusterView view, V1Pod pod, string image) =>
         CheckPod.StateOf(pod, ContainerNames.Store) switch
         {
             { Terminated.ExitCode: 0 } => Checking(pod, image),
+            { Terminated.ExitCode: (int)ExitCode.DataIncompatible }
+                when BackupSupport.RequiredLevel(view.Spec.Backup) > view.FeatureLevel => new(
+                UpgradeReasons.ImageIncompatible,
+                $"{image} does not support {BackupSupport.NewerSetting(view.Spec.Backup)} and is not rolled out; to use"
+                    + " this image, remove that setting"
+            ),
             { Terminated: { ExitCode: (int)ExitCode.DataIncompatible } exit } => new(
                 UpgradeReasons.ImageIncompatible,
                 $"{image} cannot read the cluster's data and is not rolled out{PodHealth.Tail(exit.Message)}"
@@ -78,7 +85,7 @@ static class ImageCheck
 
     static V1Pod? DesiredPod(ClusterView view) =>
         view is { IsImagePending: true, Spec.Suspend: false, FeatureLevel: { } level }
-            ? ImageCheckPod.Build(view, level)
+            ? ImageCheckPod.Build(view, Math.Max(level, BackupSupport.RequiredLevel(view.Spec.Backup)))
             : null;
 
     static bool IsCurrent(V1Pod pod, V1Pod? desired) =>

@@ -85,6 +85,7 @@ public sealed class SecondLocationTests
             Cluster,
             spec with
             {
+                Image = SimulatedUpgrades.NextImage,
                 Backup = spec.Backup! with { Second = new() { S3 = new() { Bucket = "offsite" } } },
             }
         );

@@ -35,6 +35,7 @@ sealed class SimulatedUpgrades
                 {
                     Name = member.Name,
                     Version = member.Started ? $"0.{member.NewestLevel}.0" : "",
+                    MaxFeatureLevel = member.NewestLevel,
                 }),
             },
         };
