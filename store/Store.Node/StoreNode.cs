@@ -54,6 +54,7 @@ public sealed class StoreNode : IAsyncDisposable
     readonly AuthChangeLogger authLog;
     readonly MemoryLogger memoryLog;
     readonly RebuildMaintenance rebuild;
+    readonly ListingWatcher listings;
     readonly CancellationTokenSource stopping = new();
     readonly TaskCompletionSource<NodeExit> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     IAsyncDisposable? port;
@@ -106,6 +107,7 @@ public sealed class StoreNode : IAsyncDisposable
         Loop = new(replica, writer, network, options, time, logger);
         catchUp = new(log.CatchUp, Loop, options.SnapshotCatchUpBytes, logger, Fail);
         rebuild = new(data, Loop, time, logger);
+        listings = new(data, log, () => Engine, time, logger);
         server = new(network, logger);
         snapshotOutbox = new(network, Loop, CreateSnapshot, replicaOptions.LaggingFollowerLogBytes / 2, logger);
         snapshotInbox = new(storage.Data.Snapshots, Loop, storage.Self, time, logger);
@@ -123,6 +125,8 @@ public sealed class StoreNode : IAsyncDisposable
     public DateTimeOffset? PeerCertificateExpiry => dialer.CertificateExpiry;
 
     RocksEngine Engine => Volatile.Read(ref engine);
+
+    internal bool IsHoldingDeletions => listings.IsHolding;
 
     public StoreSize Size => StoreSize.Of(Loop.View, Engine.AllocatedBytes);
 
@@ -145,6 +149,8 @@ public sealed class StoreNode : IAsyncDisposable
             ByteSize.Format(before.InUseBytes)
         );
         Engine.Compact();
+        // Erased values must be gone from the disk when the call returns.
+        listings.Release();
         var after = Size;
         NodeLog.Defragmented(
             logger,
@@ -291,6 +297,7 @@ public sealed class StoreNode : IAsyncDisposable
         writer.Start();
         flusher.Start();
         Loop.Start();
+        listings.Start();
         disks = CreateDiskMonitor();
         var jump = new RevisionJumpRunner(options, Loop, time, logger);
         background = Task.WhenAll(
@@ -308,7 +315,7 @@ public sealed class StoreNode : IAsyncDisposable
     }
 
     Scrubber CreateScrubber() =>
-        new(options.Integrity, data, () => Engine, flusher, writer, Loop, time, logger, stopping.Token);
+        new(options.Integrity, data, () => Engine, flusher, writer, listings, Loop, time, logger, stopping.Token);
 
     // A closure in RunAsync would also capture the initial state, and keep it in memory after a snapshot replaces it.
     HistoryTrimmer CreateTrimmer() => new(options, Loop, () => FreeDiskBytes, time, logger);
@@ -322,6 +329,7 @@ public sealed class StoreNode : IAsyncDisposable
             () => Size,
             Defragment,
             catchUp.Limit,
+            listings,
             logger
         );
 
@@ -491,6 +499,7 @@ public sealed class StoreNode : IAsyncDisposable
             return;
         await stopping.CancelAsync();
         await background;
+        listings.Dispose();
         Loop.Dispose();
         if (port is not null)
             await port.DisposeAsync();

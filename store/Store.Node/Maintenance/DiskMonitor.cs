@@ -25,6 +25,7 @@ sealed class DiskMonitor(
     Func<StoreSize> size,
     Action defragment,
     Action<long> limitLog,
+    ListingWatcher listings,
     ILogger logger
 )
 {
@@ -75,7 +76,8 @@ sealed class DiskMonitor(
         var wasLow = isLow;
         isLow = isLow ? !headrooms.TrueForAll(each => each.IsSufficient) : headrooms.Exists(each => each.IsLow);
         var lowest = headrooms.MinBy(each => each.Bytes);
-        FreeBytes = lowest.Bytes;
+        // Held files count as free, because they must not cause history to be trimmed.
+        FreeBytes = lowest.Bytes + listings.Review(headrooms);
         DiskMetrics.SpaceLow.Set(isLow ? 1 : 0);
         DiskMetrics.ReserveBytes.Set(reserves.Sum(reserve => reserve.ReservedBytes));
         if (isLow && !wasLow)

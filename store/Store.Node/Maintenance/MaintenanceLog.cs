@@ -23,6 +23,12 @@ static partial class MaintenanceLog
     [LoggerMessage(Level = LogLevel.Information, Message = "the disk has enough free space again")]
     public static partial void DiskSpaceSufficient(ILogger logger);
 
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "cannot watch the data directory; a copy of it, as by kubeadm upgrade, can fail during heavy writes"
+    )]
+    public static partial void ListingsNotWatched(ILogger logger, string error);
+
     /// <summary>
     /// Logs the start of an automatic compaction. <paramref name="mode"/> is "periodic" or "revision".
     /// </summary>

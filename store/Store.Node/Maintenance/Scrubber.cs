@@ -24,6 +24,7 @@ sealed class Scrubber(
     Func<RocksEngine> engine,
     EngineFlusher flusher,
     LogWriter writer,
+    ListingWatcher listings,
     ReplicaLoop loop,
     TimeProvider time,
     ILogger logger,
@@ -143,6 +144,8 @@ sealed class Scrubber(
             });
         if (!isRepaired)
             throw new StorageException($"{problem}; the segment cannot be deleted until its entries are applied");
+        // The member cannot restart from its own log while the corrupt segment exists.
+        listings.Release();
         RecordRepair(problem);
     }
 

@@ -38,6 +38,7 @@ static class StorageOptions
         new()
         {
             SegmentBytes = options.Memory.WalSegment,
+            MaxHeldSegments = (int)(options.Memory.Bytes / 8 / options.Memory.WalSegment),
             Sync = !options.UnsafeNoSync,
             Synced = duration =>
             {

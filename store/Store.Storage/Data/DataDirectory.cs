@@ -79,6 +79,8 @@ public sealed class DataDirectory : IDisposable
     /// </summary>
     public IReadOnlyList<DiskReserve> Reserves { get; private set; } = [];
 
+    public DeletionHold Hold { get; } = new();
+
     /// <summary>
     /// The owner of the directory, or <c>null</c> for a new directory until <see cref="Initialize"/> is called.
     /// </summary>
@@ -280,7 +282,7 @@ public sealed class DataDirectory : IDisposable
     )
     {
         RequireSameOwner(identity);
-        walOptions = walOptions with { Identity = identity.ToWalIdentity(), Reserve = Reserves[^1] };
+        walOptions = walOptions with { Identity = identity.ToWalIdentity(), Reserve = Reserves[^1], Hold = Hold };
         var (log, content) = WriteAheadLog.Open(paths.Wal, walOptions);
         try
         {
@@ -310,7 +312,14 @@ public sealed class DataDirectory : IDisposable
                     $"{paths.Wal}: the directory also contains etcd WAL files, which are ignored; remove them if you"
                         + $" do not plan to roll back to etcd"
                 );
-            var engine = RocksEngine.Open(directories.Current, rocksOptions with { Reserve = Reserves[0] });
+            var engine = RocksEngine.Open(
+                directories.Current,
+                rocksOptions with
+                {
+                    Reserve = Reserves[0],
+                    Hold = Hold,
+                }
+            );
             return new(log, content, engine, directories.Installed);
         }
         catch
@@ -368,7 +377,7 @@ public sealed class DataDirectory : IDisposable
     /// The store that sends, receives and installs state snapshots. It is available after <see cref="OpenStorage"/>.
     /// </summary>
     public SnapshotStore Snapshots =>
-        new(directories ?? throw new InvalidOperationException("the storage is not open"), Reserves[0]);
+        new(directories ?? throw new InvalidOperationException("the storage is not open"), Reserves[0], Hold);
 
     public void Dispose() => lockHandle.Dispose();
 }

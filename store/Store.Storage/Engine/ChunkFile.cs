@@ -24,14 +24,14 @@ static class ChunkFile
     /// </summary>
     const int FreeSpaceDivisor = 4;
 
-    internal static void Write(string directory, IEnumerable<ReadOnlyMemory<byte>> chunks)
+    internal static void Write(string directory, IEnumerable<ReadOnlyMemory<byte>> chunks, DeletionHold? hold = null)
     {
         var path = Path.Combine(directory, FileName);
         var tempPath = path + ".tmp";
         try
         {
             Disk.Try(path, "cannot be written", () => WriteTempFile(tempPath, chunks));
-            ObsoleteFile.Remove(path, () => Disk.Rename(tempPath, path));
+            ObsoleteFile.Remove(path, () => Disk.Rename(tempPath, path, hold));
         }
         catch (StorageException)
         {

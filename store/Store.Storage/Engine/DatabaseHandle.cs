@@ -89,14 +89,18 @@ sealed unsafe class DatabaseHandle : NativeHandle
     {
         var sum = 0L;
         foreach (var family in Families)
-        {
-            var text = rocksdb_property_value_cf(handle, family, property);
-            if (text == 0)
-                continue;
-            sum += long.Parse(Marshal.PtrToStringUTF8(text)!, CultureInfo.InvariantCulture);
-            rocksdb_free(text);
-        }
+            sum += Property(family, property);
         return sum;
+    }
+
+    internal long Property(nint family, string property)
+    {
+        var text = rocksdb_property_value_cf(handle, family, property);
+        if (text == 0)
+            return 0;
+        var value = long.Parse(Marshal.PtrToStringUTF8(text)!, CultureInfo.InvariantCulture);
+        rocksdb_free(text);
+        return value;
     }
 
     internal void Flush()
@@ -189,6 +193,28 @@ sealed unsafe class DatabaseHandle : NativeHandle
                 ref error
             );
             Check(error);
+        }
+    }
+
+    /// <summary>
+    /// Pauses or resumes the deletion of obsolete files. RocksDB counts the pauses, and deletes the files in the call
+    /// that ends the last one. Has no effect on a closed database.
+    /// </summary>
+    internal void PauseDeletions(bool paused)
+    {
+        try
+        {
+            using var use = Use();
+            nint error = 0;
+            if (paused)
+                rocksdb_disable_file_deletions(handle, ref error);
+            else
+                rocksdb_enable_file_deletions(handle, ref error);
+            Check(error);
+        }
+        catch (ObjectDisposedException)
+        {
+            // A snapshot has replaced the database.
         }
     }
 

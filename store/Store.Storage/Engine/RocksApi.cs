@@ -168,6 +168,12 @@ static unsafe partial class RocksApi
     [LibraryImport(Library)]
     internal static partial void rocksdb_checkpoint_object_destroy(nint checkpoint);
 
+    [LibraryImport(Library)]
+    internal static partial void rocksdb_disable_file_deletions(nint database, ref nint error);
+
+    [LibraryImport(Library)]
+    internal static partial void rocksdb_enable_file_deletions(nint database, ref nint error);
+
     // Writing
 
     [LibraryImport(Library)]

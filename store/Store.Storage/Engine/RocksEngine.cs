@@ -19,6 +19,9 @@ public sealed record RocksOptions
     /// <summary>The disk reserve, which is released as needed before flushes and compactions.</summary>
     public DiskReserve? Reserve { get; init; }
 
+    /// <summary>The hold of the data directory. See <see cref="RocksEngine.HoldDeletions"/>.</summary>
+    public DeletionHold? Hold { get; init; }
+
     /// <summary>
     /// A callback that receives the duration of each <see cref="RocksEngine.Write"/> on the calling thread.
     /// </summary>
@@ -266,7 +269,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     {
         using var use = database.Use();
         lock (saveLock)
-            ChunkFile.Write(directory, chunks);
+            ChunkFile.Write(directory, chunks, options.Hold);
     }
 
     public IEnumerable<byte[]> ReadSaved() => ChunkFile.Read(directory);
@@ -288,6 +291,26 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
             using var use = database.Use();
             return database.Sum("rocksdb.live-sst-files-size") + database.Sum("rocksdb.cur-size-all-mem-tables");
         }
+    }
+
+    /// <summary>The size of the obsolete table files that have not been deleted yet.</summary>
+    public long ObsoleteBytes
+    {
+        get
+        {
+            using var use = database.Use();
+            // Each table reports the value of the whole database.
+            return database.Property(database.FamilyOf(Table.Meta), "rocksdb.obsolete-sst-files-size");
+        }
+    }
+
+    /// <summary>Keeps obsolete files until the active <see cref="RocksOptions.Hold"/> is released.</summary>
+    public void HoldDeletions()
+    {
+        if (options.Hold is not { } hold)
+            return;
+        database.PauseDeletions(paused: true);
+        hold.Defer(() => database.PauseDeletions(paused: false));
     }
 
     /// <summary>

@@ -130,9 +130,11 @@ public static class Disk
     /// <summary>
     /// Renames a file within one file system, replacing any existing destination, and makes the rename durable.
     /// </summary>
-    public static void Rename(string from, string to)
+    /// <param name="hold">The hold under which the old name remains as an empty file.</param>
+    public static void Rename(string from, string to, DeletionHold? hold = null)
     {
         Try(to, "cannot rename the file to this path", () => File.Move(from, to, overwrite: true));
+        hold?.KeepName(from);
         SyncDirectory(Path.GetDirectoryName(to)!);
     }
 

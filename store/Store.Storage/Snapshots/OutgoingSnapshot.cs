@@ -12,6 +12,7 @@ namespace Store.Storage.Snapshots;
 public sealed class OutgoingSnapshot : IDisposable
 {
     readonly EngineCorruption source;
+    readonly DeletionHold hold;
 
     /// <summary>
     /// Selects the files to send. Only files that can be verified are sent. RocksDB recreates the other files, such as
@@ -23,11 +24,13 @@ public sealed class OutgoingSnapshot : IDisposable
         string directory,
         SnapshotMetadata metadata,
         List<StateFile> written,
-        EngineCorruption source
+        EngineCorruption source,
+        DeletionHold hold
     )
     {
         DirectoryPath = directory;
         Metadata = metadata;
+        this.hold = hold;
         this.source = source;
         var manifest = written.Single(file => file.IsManifest).Name;
         Verify(manifest, () => VerifyFile(manifest, file => StateFileChecks.Manifest(file, file.Length)));
@@ -95,7 +98,7 @@ public sealed class OutgoingSnapshot : IDisposable
         verify(file);
     }
 
-    public void Dispose() => StateDirectories.Remove(DirectoryPath);
+    public void Dispose() => hold.Defer(() => StateDirectories.Remove(DirectoryPath));
 }
 
 /// <summary>

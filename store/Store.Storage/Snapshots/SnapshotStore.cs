@@ -40,11 +40,13 @@ public sealed class SnapshotStore
 
     readonly StateDirectories directories;
     readonly DiskReserve? reserve;
+    readonly DeletionHold hold;
 
-    internal SnapshotStore(StateDirectories directories, DiskReserve? reserve = null)
+    internal SnapshotStore(StateDirectories directories, DiskReserve? reserve = null, DeletionHold? hold = null)
     {
         this.directories = directories;
         this.reserve = reserve;
+        this.hold = hold ?? new();
     }
 
     /// <summary>
@@ -61,7 +63,7 @@ public sealed class SnapshotStore
             // Open the checkpoint read-only. Otherwise RocksDB would start compacting it and replace files that the
             // next round could have reused.
             using var copy = RocksEngine.OpenReadOnly(directory, InspectionOptions);
-            return new(directory, describe(copy), copy.Files(), engine.Corruption);
+            return new(directory, describe(copy), copy.Files(), engine.Corruption, hold);
         }
         catch (Exception e)
         {
@@ -166,6 +168,6 @@ public sealed class SnapshotStore
         // reset to it. If the installation fails, the next startup completes it.
         received.IsInstalled = true;
         directories.Activate(received.DirectoryPath, new(received.Metadata.Index, received.Metadata.Term));
-        return RocksEngine.Open(received.DirectoryPath, options with { Reserve = reserve });
+        return RocksEngine.Open(received.DirectoryPath, options with { Reserve = reserve, Hold = hold });
     }
 }

@@ -102,7 +102,7 @@ static class WalCorruption
 /// </summary>
 sealed class Segment : IDisposable
 {
-    const string Extension = ".wal";
+    internal const string Extension = ".wal";
     static ReadOnlySpan<byte> SealMagic => "WALSEAL1"u8;
 
     readonly SafeFileHandle file;

@@ -17,6 +17,14 @@ public sealed record WalOptions
     /// <summary>The disk reserve from which space is released, if necessary, before a segment is created.</summary>
     public DiskReserve? Reserve { get; init; }
 
+    /// <summary>The hold that delays the removal of segments. It must be released before the WAL is closed.</summary>
+    public DeletionHold? Hold { get; init; }
+
+    /// <summary>
+    /// The number of segments that a hold can keep. After a crash they are loaded into memory with the rest of the log.
+    /// </summary>
+    public int MaxHeldSegments { get; init; } = 4;
+
     /// <summary>Whether writes are synced. Disabled only by <c>--unsafe-no-fsync</c>.</summary>
     public bool Sync { get; init; } = true;
 
@@ -84,7 +92,7 @@ public sealed class WriteAheadLog : IDisposable
     readonly string directory;
     readonly WalOptions options;
     readonly SegmentPreparer preparer;
-    readonly SegmentRemover remover = new();
+    readonly SegmentRemover remover;
     readonly FrameWriter frame = new();
     readonly FrameWriter opening = new();
     readonly List<SegmentOpening> segments = [];
@@ -112,6 +120,7 @@ public sealed class WriteAheadLog : IDisposable
         this.directory = directory;
         this.options = options;
         this.preparer = preparer;
+        remover = new(options.Hold, options.MaxHeldSegments);
         CatchUp = new(directory, remover, recovery?.Runs ?? new());
         nextSequence = recovery?.NextSequence ?? 1;
         if (recovery is null)
@@ -146,6 +155,9 @@ public sealed class WriteAheadLog : IDisposable
 
     /// <summary>The reader of old entries, which can be used from any thread.</summary>
     public CatchUpLog CatchUp { get; }
+
+    /// <summary>The size of the segments that are waiting to be removed. It can be read from any thread.</summary>
+    public long ObsoleteBytes => (long)remover.QueuedSegments * options.SegmentBytes;
 
     /// <summary>Opens or creates the WAL in the directory.</summary>
     /// <exception cref="StorageException">
@@ -410,7 +422,7 @@ public sealed class WriteAheadLog : IDisposable
             segment.WriteHeader();
             segment.Append(opening.Finish(nextSequence, segment.Header.Salt));
             Sync(segment);
-            Disk.Rename(preparer.TemporaryPath, path);
+            Disk.Rename(preparer.TemporaryPath, path, options.Hold);
             if (options.Sync)
                 segment.StartDirectAppends();
         }

@@ -45,7 +45,7 @@ public sealed class CatchUpTests
     }
 
     static string[] RetainedFiles(MemberProcess member) =>
-        Directory.GetFiles(member.DataDirectory, "*.retained", SearchOption.AllDirectories);
+        Directory.GetFiles(Path.Combine(member.DataDirectory, "member", "wal"), "*.retained");
 
     static async Task WriteWithoutAsync(LoopbackCluster cluster, MemberProcess absent)
     {
