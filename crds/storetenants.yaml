@@ -5,7 +5,7 @@ metadata:
   name: storetenants.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: b887443c74e80849
+    storecluster.io/schema-hash: "09481dabae85db66"
 spec:
   group: storecluster.io
   names:
@@ -335,6 +335,25 @@ spec:
                 passwordVersion:
                   type: string
                   description: The versions of the Secret and the cluster for which the password was set. Only for the Password format.
+                nextRenewal:
+                  type: object
+                  properties:
+                    secretName:
+                      type: string
+                      description: Name of the Secret that contains the certificate.
+                    notAfter:
+                      type: string
+                      format: date-time
+                      description: Time at which the certificate expires.
+                    renewalTime:
+                      type: string
+                      format: date-time
+                      description: Time at which the certificate is due for renewal, which is after two thirds of its lifetime.
+                  required:
+                    - secretName
+                    - notAfter
+                    - renewalTime
+                  description: The client certificate or CA of the tenant that is due for renewal first. For the CA, notAfter is the time at which its successor takes over.
                 conditions:
                   type: array
                   items:

@@ -203,6 +203,12 @@ public sealed record StoreTenantStatus
     public string? PasswordVersion { get; init; }
 
     [Doc(
+        "The client certificate or CA of the tenant that is due for renewal first. For the CA, notAfter is the time"
+            + " at which its successor takes over."
+    )]
+    public CertificateStatus? NextRenewal { get; init; }
+
+    [Doc(
         "Conditions of the tenant. Ready is always present. Reconciling, Stalled and Degraded are present only while"
             + " True. During a move, Reconciling or Stalled describes it. Degraded means that the tenant uses at least"
             + " 90% of its quota."

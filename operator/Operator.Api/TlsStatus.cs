@@ -41,6 +41,12 @@ public sealed record TrustedCAStatus
 
     [Doc("Time at which the CA certificate expires.")]
     public required DateTime NotAfter { get; init; }
+
+    [Doc(
+        "Set for an intermediate CA in spec.tls.distrustedCAs whose certificates are still accepted: the key ID of the"
+            + " trusted CA that signed it."
+    )]
+    public string? TrustedThrough { get; init; }
 }
 
 /// <summary>The progress of a CA rotation. See <see cref="CARotation"/>.</summary>

@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: e6fc6578eb0c0f03
+    storecluster.io/schema-hash: "931047a1f263df79"
 spec:
   group: storecluster.io
   names:
@@ -6130,6 +6130,9 @@ spec:
                             type: string
                             format: date-time
                             description: Time at which the CA certificate expires.
+                          trustedThrough:
+                            type: string
+                            description: "Set for an intermediate CA in spec.tls.distrustedCAs whose certificates are still accepted: the key ID of the trusted CA that signed it."
                         required:
                           - port
                           - keyID

@@ -70,11 +70,11 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            Certificate {{ $labels.namespace }}/{{ $labels.name }} of StoreCluster {{ $labels.cluster }} should have
+            Certificate {{ $labels.name }} of StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} should have
             been renewed {{ $value | humanizeDuration }} ago.
           description: >-
             Two thirds of the certificate's lifetime have passed. Check the CertificatesReady condition and
-            status.blocked to see what prevents the renewal.
+            status.blocked to see what prevents the renewal. A name with a slash is that of a StoreTenant.
           runbook_url: operator/docs/runbooks.md#storecertificatenotrenewed
       - alert: StoreCertificateExpiringSoon
         expr: min by (namespace, cluster, name) (storeoperator_certificate_expiry_timestamp_seconds - storeoperator_certificate_renewal_timestamp_seconds) / 2 > max by (namespace, cluster, name) (storeoperator_certificate_expiry_timestamp_seconds) - time()
@@ -83,11 +83,11 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            Certificate {{ $labels.namespace }}/{{ $labels.name }} of StoreCluster {{ $labels.cluster }} has less than
+            Certificate {{ $labels.name }} of StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} has less than
             one sixth of its lifetime left.
           description: >-
             Connections will fail when the certificate expires. Check the CertificatesReady condition and status.blocked
-            to see what prevents the renewal.
+            to see what prevents the renewal. A name with a slash is that of a StoreTenant.
           runbook_url: operator/docs/runbooks.md#storecertificateexpiringsoon
       - alert: StoreCARotationPending
         expr: min by (namespace, cluster) (storeoperator_certificate_ca_overlap_end_timestamp_seconds) - time() > 7 * 86400

@@ -6,13 +6,19 @@ using Operator.Controller.Informers;
 using Operator.Controller.KubernetesApi;
 using Operator.Core.Backup;
 using Operator.Core.Model;
+using Operator.Core.Tls;
 
 namespace Operator.Controller.Metrics;
 
 /// <summary>
 /// Exports gauges for each StoreCluster and StoreBackupSchedule, computed from its status and its last reconcile.
 /// </summary>
-sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<StoreBackupSchedule> schedules)
+sealed class ClusterMetrics(
+    ObjectCache<StoreCluster> clusters,
+    ObjectCache<StoreBackupSchedule> schedules,
+    ObjectCache<StoreTenant> tenants,
+    TimeProvider time
+)
 {
     static readonly string[] Statuses = ["True", "False", "Unknown"];
 
@@ -74,15 +80,18 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
         );
     }
 
-    static void AddCertificates(ObjectGauges<StoreCluster> gauges)
+    void AddCertificates(ObjectGauges<StoreCluster> gauges)
     {
-        const string subject = "time (Unix) of the next certificate to be renewed, labeled with the name of its Secret";
-        gauges.Add("certificate_expiry_timestamp_seconds", $"Expiry {subject}", ["name"], cluster =>
-            cluster.Status?.Tls?.NextRenewal is { } next ? [(UnixSeconds(next.NotAfter), [next.Name])] : []
-        );
-        gauges.Add("certificate_renewal_timestamp_seconds", $"Scheduled renewal {subject}", ["name"], cluster =>
-            cluster.Status?.Tls?.NextRenewal is { } next ? [(UnixSeconds(next.RenewAt), [next.Name])] : []
-        );
+        const string subject =
+            "time (Unix) of the next certificate to be renewed, labeled with the name of its Secret. A second series"
+            + " covers the cluster's StoreTenants, and is labeled with the namespace and name of the one that is next";
+        void Add(string name, string help, Func<CertificateStatus, DateTime> value) =>
+            gauges.Add(name, help, ["name"], TenantRenewals, (cluster, ofTenants) =>
+                NextRenewals(cluster, ofTenants).Select(next => (UnixSeconds(value(next)), new[] { next.Name }))
+            );
+
+        Add("certificate_expiry_timestamp_seconds", $"Expiry {subject}", next => next.NotAfter);
+        Add("certificate_renewal_timestamp_seconds", $"Scheduled renewal {subject}", next => next.RenewAt);
         gauges.Add(
             "certificate_ca_overlap_end_timestamp_seconds",
             "Unix time at which clients that trust only the old CA stop working; present while a client CA rotation"
@@ -90,6 +99,29 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
             cluster => UnixSeconds(cluster.Status?.Tls?.ClientRotation?.OverlapEndsAt)
         );
     }
+
+    /// <summary>
+    /// Returns the next renewal of the cluster, and one for all its tenants, so that their number adds no series. A
+    /// suspended cluster renews its tenants' certificates when it resumes.
+    /// </summary>
+    IEnumerable<CertificateStatus> NextRenewals(StoreCluster cluster, ILookup<ObjectKey, CertificateStatus> ofTenants)
+    {
+        var now = time.GetUtcNow().UtcDateTime;
+        CertificateStatus?[] next =
+        [
+            cluster.Status?.Tls?.NextRenewal,
+            cluster.Spec.Suspend ? null : CertificateReport.MostUrgent(ofTenants[ObjectKey.Of(cluster)], now),
+        ];
+        return next.OfType<CertificateStatus>();
+    }
+
+    ILookup<ObjectKey, CertificateStatus> TenantRenewals() =>
+        tenants
+            .All.Where(tenant => tenant.Status?.NextRenewal is not null)
+            .ToLookup(
+                tenant => ObjectKey.Of(tenant.HostCluster),
+                tenant => tenant.Status!.NextRenewal! with { Name = $"{tenant.Namespace()}/{tenant.Name()}" }
+            );
 
     /// <summary>
     /// Adds the backup gauges. The agents export more detail, but these gauges exist even if no agent is running.

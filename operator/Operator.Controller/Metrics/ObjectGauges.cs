@@ -21,12 +21,22 @@ sealed class ObjectGauges<T>(Meter meter, ObjectCache<T> cache, string[] identit
         string help,
         string[] labels,
         Func<T, IEnumerable<(double? Value, string[] Labels)>> getSeries
+    ) => Add<object?>(name, help, labels, () => null, (item, _) => getSeries(item));
+
+    /// <param name="prepare">Computes a value that all objects share, once for each scrape.</param>
+    public void Add<TShared>(
+        string name,
+        string help,
+        string[] labels,
+        Func<TShared> prepare,
+        Func<T, TShared, IEnumerable<(double? Value, string[] Labels)>> getSeries
     )
     {
         string[] names = ["namespace", .. identityLabels, .. labels];
         IEnumerable<Measurement<double>> Measure() =>
+            from shared in new[] { prepare() }
             from item in cache.All
-            from series in getSeries(item)
+            from series in getSeries(item, shared)
             where series.Value is not null
             let tags = Tags.Create(names, [item.Namespace(), .. identity(item), .. series.Labels])
             select new Measurement<double>(series.Value!.Value, tags);

@@ -24,13 +24,28 @@ sealed class HandshakeProbe(MemberDialer dial)
     /// <summary>The maximum length of an error, which can quote the certificate of a hostile member.</summary>
     const int MaxErrorLength = 300;
 
-    public async Task<IReadOnlyDictionary<(MemberName, TlsSide), Handshake>> ProbeAsync(
+    public Task<IReadOnlyDictionary<(MemberName, TlsSide), Handshake>> ProbeAsync(
+        ClusterView view,
+        CancellationToken cancellation
+    ) => ProbeAllAsync(view, HandshakeRequest.Required(view), cancellation);
+
+    public async Task<IReadOnlyDictionary<MemberName, Handshake>> ProbeAgentsAsync(
         ClusterView view,
         CancellationToken cancellation
     )
     {
+        var found = await ProbeAllAsync(view, HandshakeRequest.ForAgents(view), cancellation);
+        return found.ToDictionary(result => result.Key.Item1, result => result.Value);
+    }
+
+    async Task<IReadOnlyDictionary<(MemberName, TlsSide), Handshake>> ProbeAllAsync(
+        ClusterView view,
+        IEnumerable<HandshakeRequest> all,
+        CancellationToken cancellation
+    )
+    {
         var found = new Dictionary<(MemberName, TlsSide), Handshake>();
-        foreach (var group in HandshakeRequest.Required(view).GroupBy(request => (request.Side, request.UseNextCA)))
+        foreach (var group in all.GroupBy(request => (request.Side, request.UseNextCA)))
         {
             var requests = group.ToList();
             foreach (var (certificate, key, trusted) in Credentials(view, group.Key.Side, group.Key.UseNextCA))
@@ -78,11 +93,10 @@ sealed class HandshakeProbe(MemberDialer dial)
         CancellationToken cancellation
     )
     {
-        var ip = view.Pods.First(pod => pod.Metadata.Name == handshakeRequest.Member.Pod).Status.PodIP;
         string? serial = null;
         var endpoint = new MemberEndpoint(
-            ip,
-            handshakeRequest.Side == TlsSide.Client ? Ports.Client : Ports.Peer,
+            handshakeRequest.Ip,
+            handshakeRequest.Port,
             handshakeRequest.Member.Host(view.Namespace),
             trust
         );

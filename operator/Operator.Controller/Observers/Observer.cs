@@ -150,7 +150,11 @@ sealed class Observer(
             Upgrade = observed.Observations.Upgrade,
             Versions = observed.Observations.Versions,
             Nodes = await nodes.ObserveAsync(view, cancellation),
-            Tls = view.Tls with { Handshakes = await handshakes.ProbeAsync(observed, cancellation) },
+            Tls = view.Tls with
+            {
+                Handshakes = await handshakes.ProbeAsync(observed, cancellation),
+                AgentHandshakes = await handshakes.ProbeAgentsAsync(observed, cancellation),
+            },
             Backup = backup with { Agents = await agents.GetReportsAsync(key, [.. current], cancellation) },
             Rollout = new RolloutObservation { IsAdmitted = hasRolloutSlot() },
         };

@@ -58,7 +58,7 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
     {
         var view = await LocateAsync(tenant, cancellation);
         if (view is { IsAllowed: true, IsStandby: true })
-            return await AddCAAsync(await AddObjectsAsync(view, cancellation), cancellation) with
+            return await AddObjectsAndCAAsync(view with { Failure = null }, cancellation) with
             {
                 Failure = view.Failure,
             };
@@ -79,9 +79,15 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
 
         if (view.Stored is null && cluster.Spec.IsAuthRequested)
             view = await AddPrecedingTenantsAsync(view, cancellation);
+        return view.Failure is null ? await AddObjectsAndCAAsync(view, cancellation) : view;
+    }
+
+    async Task<TenantView> AddObjectsAndCAAsync(TenantView view, CancellationToken cancellation)
+    {
+        view = await AddObjectsAsync(view, cancellation);
         if (view.Failure is null)
-            view = await AddObjectsAsync(view, cancellation);
-        return view.Failure is null ? await AddCAAsync(view, cancellation) : view;
+            view = await AddCAAsync(view, cancellation);
+        return view with { HasReadSecrets = view.Failure is null };
     }
 
     /// <summary>

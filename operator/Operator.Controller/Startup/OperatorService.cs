@@ -67,7 +67,7 @@ sealed partial class OperatorService(
         using var queues = new WorkQueues(time);
         var caches = this.caches = new Caches(api, options.WatchNamespaces, queues, time, log, options.NetworkPolicies);
         health = new WatchHealth(caches.Reflectors, () => api.SinceSuccess, time);
-        var metrics = new ClusterMetrics(caches.Clusters, caches.Schedules);
+        var metrics = new ClusterMetrics(caches.Clusters, caches.Schedules, caches.Tenants, time);
         metrics.Export(clusterMeter);
         OperatorMetrics.MaxWorkers.Observe(() => options.Workers, OperatorMetrics.ControllerName);
         LogStarting(

@@ -12,7 +12,7 @@ public static class ClientService
 {
     public static V1Service Build(StoreCluster cluster) => Build(cluster, cluster.Spec.Services.Client, byLabel: false);
 
-    public static V1Service Build(StoreCluster cluster, ClientServiceSpec spec, bool byLabel) =>
+    public static V1Service Build(StoreCluster cluster, ClientServiceSpec spec, bool byLabel, bool withholds = false) =>
         ChildObject.Complete(
             cluster,
             new V1Service
@@ -32,7 +32,7 @@ public static class ClientService
                     ExternalTrafficPolicy = spec.ExternalTrafficPolicy,
                     Selector = Labels.Selector(cluster.Metadata.Name),
                     Ports = [Ports.ServicePort("client", Ports.Client)],
-                }.WithRouting(byLabel),
+                }.WithRouting(byLabel, withholds),
             }
         );
 

@@ -55,8 +55,12 @@ static class MemberService
                 )
                 .Select(member => member.Name)
                 .ToList();
+        // A member that the client Service omits keeps its own Service.
+        var withheld = Routing.Withheld(diagnosis);
         var missing = members.Select(member =>
-            ChildObject.Ensure(Build(view, member, Routing.IsByLabel(diagnosis)), view.Services)?.Step
+            ChildObject
+                .Ensure(Build(view, member, Routing.IsByLabel(diagnosis) && !withheld.Contains(member)), view.Services)
+                ?.Step
         );
         if (view.NextStep(missing.OfType<Step>()) is { } apply)
             return apply;

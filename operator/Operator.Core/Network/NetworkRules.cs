@@ -1,6 +1,7 @@
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Tls;
 
 namespace Operator.Core.Network;
 
@@ -13,7 +14,12 @@ static class NetworkRules
         V1Service[] rendered =
         [
             PeerService.Build(view.Cluster),
-            ClientService.Build(view.Cluster, Exposure.ClientService(view), Routing.IsByLabel(diagnosis)),
+            ClientService.Build(
+                view.Cluster,
+                Exposure.ClientService(view),
+                Routing.IsByLabel(diagnosis),
+                withholds: ClientOverlap.MembersWithoutOldCA(diagnosis).Count > 0
+            ),
         ];
         return view.NextStep(
             rendered.Select(service => ChildObject.Ensure(service, view.Services)?.Step).OfType<Step>()

@@ -1,5 +1,6 @@
 using k8s.Models;
 using Operator.Core.Model;
+using Operator.Core.Tls;
 
 namespace Operator.Core.Network;
 
@@ -8,7 +9,8 @@ namespace Operator.Core.Network;
 /// Kubernetes cannot exclude a container from a pod's readiness. While a sidecar is failing, the Services therefore
 /// ignore readiness and select pods by <see cref="Labels.Routed"/>, which the operator maintains. At all other times
 /// they use readiness, so that routing does not depend on the operator. New pods have the label, so they are reachable
-/// even if the operator stops in the meantime.
+/// even if the operator stops in the meantime. During a client CA rotation, the client Service also requires the label,
+/// in addition to readiness, if some members would fail its old clients (see <see cref="Withheld"/>).
 /// </remarks>
 static class Routing
 {
@@ -27,13 +29,28 @@ static class Routing
                 .Any(sidecar => IsUnstable(sidecar, diagnosis.View.ObservedAt))
         );
 
-    /// <summary>Configures a Service to select pods by label, if <paramref name="byLabel"/> is set.</summary>
-    public static V1ServiceSpec WithRouting(this V1ServiceSpec service, bool byLabel)
+    /// <summary>
+    /// Returns the members that the client Service omits, because clients with only the old CA would reject them. They
+    /// are omitted only while another member can serve.
+    /// </summary>
+    public static IReadOnlyList<MemberName> Withheld(Diagnosis diagnosis)
     {
-        if (!byLabel)
-            return service;
-        service.PublishNotReadyAddresses = true;
-        service.Selector[Labels.Routed] = "true";
+        var rejected = ClientOverlap.MembersWithoutOldCA(diagnosis);
+        var hasAlternative = diagnosis.Members.Any(member =>
+            member is { Ready: true, Pod.Metadata.DeletionTimestamp: null } && !rejected.Contains(member.Name)
+        );
+        return hasAlternative ? rejected : [];
+    }
+
+    /// <summary>Configures how a Service selects pods.</summary>
+    /// <param name="byLabel">Whether the label replaces readiness.</param>
+    /// <param name="withholds">Whether the label is required in any case.</param>
+    public static V1ServiceSpec WithRouting(this V1ServiceSpec service, bool byLabel, bool withholds = false)
+    {
+        if (byLabel)
+            service.PublishNotReadyAddresses = true;
+        if (byLabel || withholds)
+            service.Selector[Labels.Routed] = "true";
         return service;
     }
 
@@ -41,10 +58,11 @@ static class Routing
     {
         var view = diagnosis.View;
         var isByLabel = IsByLabel(diagnosis) || IsInEffect(view);
+        var withheld = Withheld(diagnosis).Select(member => member.Pod).ToList();
         return view.NextStep(
             from pod in view.Pods
             where MemberName.FromPodName(view.Name, pod.Name()) is not null
-            let desired = !isByLabel || CanServe(diagnosis, pod) ? "true" : "false"
+            let desired = (!isByLabel || CanServe(diagnosis, pod)) && !withheld.Contains(pod.Name()) ? "true" : "false"
             where pod.GetLabel(Labels.Routed) != desired
             select new Step.PatchMetadata(
                 "Pod",
@@ -65,7 +83,11 @@ static class Routing
         && (Conditions.IsReady(pod) || diagnosis.Members.Any(member => member.Ready && member.Name.Pod == pod.Name()));
 
     static bool IsInEffect(ClusterView view) =>
-        view.Services.Any(service => view.Owns(service) && service.Spec?.Selector?.ContainsKey(Labels.Routed) == true);
+        view.Services.Any(service =>
+            view.Owns(service)
+            && service.Spec is { PublishNotReadyAddresses: true } spec
+            && spec.Selector?.ContainsKey(Labels.Routed) == true
+        );
 
     static bool IsUnstable(V1ContainerStatus sidecar, DateTime now) =>
         sidecar.RestartCount > 0 && !(now - sidecar.State?.Running?.StartedAt >= StableAfter);

@@ -42,6 +42,7 @@ public static class TenantReport
         return status with
         {
             ObservedGeneration = generation,
+            NextRenewal = view.HasReadSecrets ? TenantRenewal.Next(view) : status.NextRenewal,
             Move = before.Move is { } journal ? WithProgress(journal, view.OtherClusterView?.Link, now) : null,
             Conditions = [.. conditions.OfType<V1Condition>()],
         };

@@ -50,6 +50,9 @@ public static class TenantSecrets
     public static IReadOnlyList<string> NamesOf(TenantSecretSpec spec) =>
         LayoutOf(spec) is var layout && layout.CASecret is { } separate ? [layout.Secret, separate] : [layout.Secret];
 
+    /// <summary>Returns the name of the Secret that contains the certificate or the password.</summary>
+    internal static string CredentialsName(TenantSecretSpec spec) => LayoutOf(spec).Secret;
+
     /// <summary>Returns the next change to the Secrets, or <c>null</c> if they are up to date.</summary>
     internal static TenantStep? Reconcile(TenantView view, CertificateAuthority ca)
     {

@@ -48,6 +48,9 @@ public sealed record TenantView(StoreTenant Tenant, DateTime ObservedAt, string 
     /// <summary>Whether the cluster is not the primary. The view then has a failure and no stored tenant.</summary>
     public bool IsStandby { get; init; }
 
+    /// <summary>Whether <see cref="Secrets"/> and <see cref="CASecret"/> were read without an error.</summary>
+    public bool HasReadSecrets { get; init; }
+
     /// <summary>The default limits that are in effect in the store.</summary>
     public LimitValues Defaults { get; init; } = new();
 

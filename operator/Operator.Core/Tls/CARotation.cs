@@ -110,6 +110,7 @@ static class CARotation
                 return new CreateCA(side, ca, secret.Metadata.ResourceVersion);
             case RotationStatus.Announcing when ca.Next is not null:
                 return AwaitTrust(diagnosis, side)
+                    ?? AgentTrust.Await(diagnosis, side)
                     ?? Enter(side == TlsSide.Client ? RotationStatus.WaitingForClients : RotationStatus.Reissuing);
             // This phase can last for months, so it is not reported as blocked.
             case RotationStatus.WaitingForClients when ca.Next is not null:
@@ -121,7 +122,9 @@ static class CARotation
             case RotationStatus.Reissuing when ca.Next is { } next && ca.Current.KeyId == rotation.Replaces:
                 return Write(new CertificateAuthority(next, Next: null, Previous: ca.Current with { KeyPem = null }));
             case RotationStatus.Reissuing when ca.Next is null:
-                return AwaitReload(diagnosis, side) ?? Enter(RotationStatus.Retiring);
+                return AwaitReload(diagnosis, side)
+                    ?? AgentTrust.Await(diagnosis, side)
+                    ?? Enter(RotationStatus.Retiring);
             case RotationStatus.Retiring when ca.Previous?.KeyId == rotation.Replaces:
                 return Write(ca with { Previous = null });
             case RotationStatus.Retiring:

@@ -43,7 +43,9 @@ sealed record CertificateCopies(
             named
                 .Where(other => other.Source == copy.Source && other.Member is not null)
                 .Prepend(copy)
-                .Select(other => Anchor(view, view.Copy(other.Secret), copy.Member, known))
+                .Select(other => view.Copy(other.Secret))
+                .Concat(HeldCopies(view, side, copy))
+                .Select(secret => Anchor(view, secret, copy.Member, known))
                 .FirstOrDefault(current => current is not null);
         List<CertificateCopy> all =
         [
@@ -117,6 +119,19 @@ sealed record CertificateCopies(
         return secret;
     }
 
+    /// <summary>
+    /// Returns the copies of the same source that an overlap holds back. They include those of the members that a
+    /// restore has just replaced, whose successors would otherwise start with the new CA.
+    /// </summary>
+    static IEnumerable<V1Secret> HeldCopies(ClusterView view, TlsSide side, CertificateCopy copy) =>
+        from secret in view.Secrets
+        where view.Status.Rotation(side)?.Phase is RotationStatus.Announcing or RotationStatus.WaitingForClients
+        where copy.Member is not null && secret.GetAnnotation(Annotations.CopyOf) == copy.Source
+        where
+            SecretNames.OwnerOf(view.Name, secret.Name()) is { } owner
+            && SecretNames.Member(owner, side) == secret.Name()
+        select secret;
+
     static bool MayCopy(ClusterView view, TlsSide side, CertificateCopy copy) =>
         copy.Replaces is null
         || view.IsDistrusted(copy.Replaces.KeyId)
@@ -134,8 +149,12 @@ sealed record CertificateCopies(
             return null;
         if (copy.Current is { CA: var current })
             return current.IsSame(offered) ? null : current;
-        // With cert-manager, a new member may be the first to get a certificate from a new CA.
-        var others = all.Where(other => other is { Member: not null, Current: not null }).ToList();
+        // With cert-manager, a new member may be the first to get a certificate from a new CA. After a restore, only
+        // the copies of the clients show which CA is in use.
+        var inUse = all.FindAll(other => other.Current is not null);
+        var others = inUse.Exists(other => other.Member is not null)
+            ? inUse.FindAll(other => other.Member is not null)
+            : inUse;
         return view.Spec.Issuer(side).CertManager is null || others.Exists(other => offered.IsSame(other.Current!.CA))
             ? null
             : others.FirstOrDefault()?.Current!.CA;

@@ -8,7 +8,7 @@ namespace Operator.Core.Tls;
 /// waits for this refresh in every phase. Any change to the pod triggers a sync immediately, so the operator annotates
 /// the pod of each member that presents or trusts an outdated certificate. The annotation is updated once for each
 /// version of the member's Secrets, and does not restart the pod. If the kubelet ignores the change, the periodic sync
-/// still delivers the Secrets.
+/// still delivers the Secrets. A backup agent in its own pod gets the annotation of its member.
 /// </remarks>
 static class CertificateDelivery
 {
@@ -21,7 +21,7 @@ static class CertificateDelivery
 
     static RefreshPod? Refresh(ClusterView view, MemberHealth member) =>
         member is { Pod.Metadata: { DeletionTimestamp: null } pod }
-        && TlsSides.All.Any(side => IsStale(view, member.Name, side))
+        && (TlsSides.All.Any(side => IsStale(view, member.Name, side)) || AgentTrust.IsStale(view, member.Name))
         && Contents(view, member.Name) is { } contents
         && pod.Annotations?.Contains(KeyValuePair.Create(Annotations.CertificatesHash, contents)) != true
             ? new RefreshPod(pod.Name, pod.Uid, contents)

@@ -5,12 +5,9 @@ using Operator.Core.Model;
 namespace Operator.Core.Tls;
 
 /// <summary>Builds status.tls.</summary>
-static class CertificateReport
+public static class CertificateReport
 {
-    const int MaxTrustedCAs = 64,
-        MaxSubjectLength = 200;
-
-    public static TlsStatus? Build(Diagnosis diagnosis)
+    internal static TlsStatus? Build(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Status.ClusterToken is null || view.Tls.SecretsError is not null)
@@ -20,21 +17,26 @@ static class CertificateReport
             from member in diagnosis.Members
             where WasPresented(view, member.Name, side)
             select LoadedFingerprint(view, member.Name, side);
-        List<TrustedCAStatus> trusted = [.. TrustedCAs(diagnosis)];
+        List<TrustedCAStatus> trusted = [.. TrustReport.TrustedCAs(diagnosis)];
+        var isListed = view.IsBootstrapped || trusted.Exists(ca => ca.TrustedThrough is not null);
         return new TlsStatus
         {
-            // Among overdue certificates, report the one that expires first.
-            NextRenewal = TlsSides
-                .All.SelectMany(side => Certificates(diagnosis, side))
-                .Concat(view.Tls.LinkSecrets.Select(ToStatus))
-                .OfType<CertificateStatus>()
-                .MinBy(one => (one.RenewAt > view.ObservedAt ? one.RenewAt : view.ObservedAt, one.NotAfter)),
+            NextRenewal = MostUrgent(
+                TlsSides
+                    .All.SelectMany(side => Certificates(diagnosis, side))
+                    .Concat(view.Tls.LinkSecrets.Select(ToStatus)),
+                view.ObservedAt
+            ),
             Loaded = string.Join(' ', loaded) is { Length: > 0 } marks ? marks : null,
             ClientRotation = ClientRotation(diagnosis),
             PeerRotation = view.Status.Rotation(TlsSide.Peer),
-            TrustedCAs = view.IsBootstrapped && !IsDefault(view.Spec, trusted) ? trusted : null,
+            TrustedCAs = isListed && !IsDefault(view.Spec, trusted) ? trusted : null,
         };
     }
+
+    /// <summary>Returns the certificate that is due first, or among overdue ones, the one that expires first.</summary>
+    public static CertificateStatus? MostUrgent(IEnumerable<CertificateStatus?> certificates, DateTime now) =>
+        certificates.OfType<CertificateStatus>().MinBy(one => (one.RenewAt > now ? one.RenewAt : now, one.NotAfter));
 
     /// <summary>
     /// Returns the client CA's rotation status, with the end of the overlap recomputed from spec.tls.caOverlapSeconds.
@@ -61,20 +63,6 @@ static class CertificateReport
         && TlsSides.All.All(side =>
             spec.Issuer(side).IsSelfSigned && trusted.Count(ca => ca.Port == side.ToName()) <= 1
         );
-
-    static IEnumerable<TrustedCAStatus> TrustedCAs(Diagnosis diagnosis) =>
-        from side in TlsSides.All
-        from ca in diagnosis
-            .Members.SelectMany(member => TrustedCA.In(diagnosis.View.MemberCertificate(member.Name, side)))
-            .Distinct()
-            .Take(MaxTrustedCAs)
-        select new TrustedCAStatus
-        {
-            Port = side.ToName(),
-            KeyId = ca.KeyId,
-            Subject = BoundedText.Truncate(ca.Subject, MaxSubjectLength),
-            NotAfter = ca.NotAfter,
-        };
 
     static IEnumerable<CertificateStatus?> Certificates(Diagnosis diagnosis, TlsSide side)
     {
@@ -105,7 +93,7 @@ static class CertificateReport
     static CertificateStatus? ToStatus(V1Secret? secret) =>
         secret is null ? null : ToStatus(secret.Metadata.Name, CertificateSecret.Leaf(secret));
 
-    static CertificateStatus? ToStatus(string name, Certificate? certificate) =>
+    internal static CertificateStatus? ToStatus(string name, Certificate? certificate) =>
         certificate is { NotAfter: var notAfter, RenewAt: var renewAt }
             ? new()
             {
@@ -119,7 +107,7 @@ static class CertificateReport
     /// Returns whether the member is known to use the certificate in its Secret. Also returns <c>true</c> if the member
     /// needs no certificate on this port.
     /// </summary>
-    public static bool IsLoaded(ClusterView view, MemberName member, TlsSide side) =>
+    internal static bool IsLoaded(ClusterView view, MemberName member, TlsSide side) =>
         WasPresented(view, member, side)
         || !ClientModes.ServesTls(view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Pod), side);
 

@@ -17,11 +17,11 @@ namespace Operator.Core.Tls;
 static class CertificateValidation
 {
     /// <summary>
-    /// Caches validation results per certificate, because signature checks are expensive and a reconcile validates each
+    /// Caches validation results per PEM text, because signature checks are expensive and a reconcile validates each
     /// one several times. A cached result expires as soon as any certificate involved becomes valid or expires.
     /// </summary>
     static readonly ConditionalWeakTable<
-        Certificate,
+        string,
         ConcurrentDictionary<(string Trusted, bool IsServer), CachedResult>
     > Cache = [];
 
@@ -77,8 +77,9 @@ static class CertificateValidation
                 TlsReasons.CertificateUntrusted,
                 $"the certificate in Secret {name} is not valid before {leaf.NotBefore:u}"
             );
-        var result = ValidateCached(leaf, TrustedCA.Join([.. TrustedCA.In(secret), .. added]), now, isServer);
-        if (result.CA is { } ca && view.IsDistrusted(ca.KeyId))
+        var result = ValidateCached(leaf.Pem, TrustedCA.Join([.. TrustedCA.In(secret), .. added]), now, isServer);
+        var chain = TrustedCA.In(secret.Data[CertificateSecret.CertificateEntry]).Append(result.CA);
+        if (chain.Any(ca => ca is not null && view.IsDistrusted(ca.KeyId)))
             return (
                 TlsReasons.CertificateUntrusted,
                 $"the certificate in Secret {name} is from a CA in spec.tls.distrustedCAs; issue it from another CA"
@@ -90,17 +91,21 @@ static class CertificateValidation
 
     /// <summary>Returns the trusted CA of a valid certificate, or <c>null</c> if the certificate is invalid.</summary>
     public static TrustedCA? FindCA(Certificate leaf, string trusted, DateTime now) =>
-        ValidateCached(leaf, trusted, now, isServer: false).CA;
+        ValidateCached(leaf.Pem, trusted, now, isServer: false).CA;
 
-    static CachedResult ValidateCached(Certificate leaf, string trusted, DateTime now, bool isServer)
+    /// <summary>Returns the one of <paramref name="trusted"/> that has signed a CA, or <c>null</c>.</summary>
+    public static TrustedCA? FindIssuer(TrustedCA ca, IEnumerable<TrustedCA> trusted, DateTime now) =>
+        ValidateCached(ca.Pem, TrustedCA.Join(trusted), now, isServer: false).CA;
+
+    static CachedResult ValidateCached(string pem, string trusted, DateTime now, bool isServer)
     {
-        var results = Cache.GetOrCreateValue(leaf);
+        var results = Cache.GetOrCreateValue(pem);
         if (
             results.GetValueOrDefault((trusted, isServer)) is not { } result
             || now < result.From
             || now >= result.Until
         )
-            results[(trusted, isServer)] = result = ValidateChain(leaf.Pem, trusted, now, isServer);
+            results[(trusted, isServer)] = result = ValidateChain(pem, trusted, now, isServer);
         return result;
     }
 

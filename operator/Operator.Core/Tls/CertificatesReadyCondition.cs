@@ -44,12 +44,17 @@ static class CertificatesReadyCondition
                 );
         }
 
+        if (TrustReport.DescribeRemainingTrust(diagnosis) is { } remaining)
+            return ConditionValue.False(TlsReasons.CAStillTrusted, remaining);
         if (HandshakeFailure.Describe(diagnosis) is { } failure)
             return ConditionValue.False(TlsReasons.HandshakeFailed, failure);
         foreach (var side in TlsSides.All)
         {
             if (view.Status.Rotation(side) is { Phase: RotationStatus.WaitingForClients } waiting)
-                return ConditionValue.True(TlsReasons.CARotationPending, ClientOverlap.Instructions(view, waiting));
+                return ConditionValue.True(
+                    TlsReasons.CARotationPending,
+                    ClientOverlap.DescribeMembersWithoutOldCA(diagnosis) + ClientOverlap.Instructions(view, waiting)
+                );
             if (view.Status.Rotation(side) is { } rotation)
                 return ConditionValue.True(
                     TlsReasons.CARotating,

@@ -55,6 +55,37 @@ static class ClientOverlap
             + $" {view.Namespace} --overwrite {Annotations.ConfirmCARotation}={rotation.Replaces}'";
     }
 
+    /// <summary>
+    /// Returns the members that clients with only the old CA reject before the overlap has ended. A member that is
+    /// added during a rotation cannot get a certificate from that CA if the issuer has switched or the key is lost.
+    /// </summary>
+    public static IReadOnlyList<MemberName> MembersWithoutOldCA(Diagnosis diagnosis)
+    {
+        var view = diagnosis.View;
+        if (
+            view.Status.Rotation(TlsSide.Client)
+            is not { Phase: RotationStatus.Announcing or RotationStatus.WaitingForClients } rotation
+        )
+            return [];
+        return
+        [
+            .. from member in diagnosis.Members
+            let secret = view.MemberCertificate(member.Name, TlsSide.Client)
+            let leaf = CertificateSecret.Leaf(secret)
+            where leaf is not null
+            let ca = CertificateValidation.FindCA(leaf, TrustedCA.Join(TrustedCA.In(secret)), view.ObservedAt)
+            where ca is not null && ca.KeyId != rotation.Replaces
+            select member.Name,
+        ];
+    }
+
+    /// <summary>Returns a prefix for the <see cref="Instructions"/>, which is empty without such members.</summary>
+    public static string DescribeMembersWithoutOldCA(Diagnosis diagnosis) =>
+        MembersWithoutOldCA(diagnosis) is [_, ..] members
+            ? $"clients that trust only the old CA already cannot connect to {string.Join(", ", members)}, for which"
+                + " that CA can no longer issue a certificate; "
+            : "";
+
     static bool HasSites(ClusterView view) => view.Spec.Replication?.Sites is not null;
 
     /// <summary>

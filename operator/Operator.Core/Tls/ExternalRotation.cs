@@ -53,10 +53,11 @@ static class ExternalRotation
         return ClientOverlap.End(view, rotation.StartedAt ?? view.ObservedAt, held.Append(deadline).Min());
     }
 
-    /// <summary>Starts a rotation, or repeats its first phase if yet another CA has appeared.</summary>
+    /// <summary>Starts a rotation, or starts it and its overlap again if yet another CA has appeared.</summary>
     static Decision.Execute? Announce(ClusterView view, TlsSide side, CertificateCopies copies)
     {
-        if (copies.Changing.FirstOrDefault() is not { } first)
+        // The overlap concerns the members' CA, which can differ from that of the operator's certificate.
+        if (copies.Changing.MinBy(copy => copy.Member is null) is not { } first)
             return null;
         if (view.Status.Rotation(side) is not { } rotation)
             return new Rotate(
@@ -73,7 +74,15 @@ static class ExternalRotation
         return
             rotation.Phase is RotationStatus.WaitingForClients or RotationStatus.Reissuing
             && copies.Changing.Any(copy => !bundles.All(bundle => bundle.Any(copy.Offered!.CA.IsSame)))
-            ? new Rotate(side, rotation with { Phase = RotationStatus.Announcing, OverlapEndsAt = null })
+            ? new Rotate(
+                side,
+                rotation with
+                {
+                    Phase = RotationStatus.Announcing,
+                    StartedAt = view.ObservedAt,
+                    OverlapEndsAt = null,
+                }
+            )
             : null;
     }
 
@@ -118,12 +127,14 @@ static class ExternalRotation
         {
             RotationStatus.Announcing or RotationStatus.Retiring when !isComplete => null,
             RotationStatus.Announcing when !copies.Changing.Any() => Enter(RotationStatus.Retiring),
-            RotationStatus.Announcing => (Decision?)CARotation.AwaitTrust(running, side)
+            RotationStatus.Announcing => CARotation.AwaitTrust(running, side)
+                ?? (Decision?)AgentTrust.Await(diagnosis, side)
                 ?? Enter(side == TlsSide.Client ? RotationStatus.WaitingForClients : RotationStatus.Reissuing),
             RotationStatus.WaitingForClients => ClientOverlap.IsOver(view, rotation, OverlapEnd(view, rotation, copies))
                 ? Enter(RotationStatus.Reissuing)
                 : null,
-            RotationStatus.Reissuing => (Decision?)CARotation.AwaitReload(running, side)
+            RotationStatus.Reissuing => CARotation.AwaitReload(running, side)
+                ?? (Decision?)AgentTrust.Await(diagnosis, side)
                 ?? Enter(RotationStatus.Retiring),
             _ => new Decision.Execute(new FinishRotation(side)),
         };

@@ -18,7 +18,7 @@ public sealed record Handshake(string? Serial, bool AcceptsNext)
 /// A TLS handshake that the operator must perform to learn which certificate a member presents or trusts.
 /// </summary>
 /// <param name="UseNextCA">Whether to present a certificate from the next CA instead of the current one.</param>
-public sealed record HandshakeRequest(MemberName Member, TlsSide Side, bool UseNextCA)
+public sealed record HandshakeRequest(MemberName Member, string Ip, int Port, TlsSide Side, bool UseNextCA)
 {
     /// <summary>
     /// Returns the handshakes that the operator must perform. Handshakes are needed while a new CA is being announced,
@@ -31,6 +31,7 @@ public sealed record HandshakeRequest(MemberName Member, TlsSide Side, bool UseN
         foreach (var side in TlsSides.All)
         {
             var announcing = CARotation.IsAnnouncing(view, side);
+            var port = side == TlsSide.Client ? Ports.Client : Ports.Peer;
             foreach (var pod in view.Pods)
             {
                 if (
@@ -39,10 +40,22 @@ public sealed record HandshakeRequest(MemberName Member, TlsSide Side, bool UseN
                     && ClientModes.ServesTls(pod, side)
                     && (announcing || !CertificateReport.IsLoaded(view, member, side) || IsCutOff(view, member, side))
                 )
-                    yield return new HandshakeRequest(member, side, announcing);
+                    yield return new HandshakeRequest(member, pod.Status.PodIP, port, side, announcing);
             }
         }
     }
+
+    /// <summary>Returns the handshakes with backup agents, which present the certificates of their members.</summary>
+    public static IEnumerable<HandshakeRequest> ForAgents(ClusterView view) =>
+        from agent in AgentTrust.Participants(view)
+        let announcing = CARotation.IsAnnouncing(view, TlsSide.Client)
+        select new HandshakeRequest(
+            agent.Member,
+            agent.Pod!.Status.PodIP,
+            Ports.AgentControl,
+            TlsSide.Client,
+            announcing
+        );
 
     /// <summary>Returns the credentials to present. A member must accept all of them.</summary>
     /// <remarks>The operator has no peer certificate of its own, so it presents that of a member.</remarks>

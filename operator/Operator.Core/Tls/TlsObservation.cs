@@ -40,6 +40,10 @@ public sealed record TlsObservation : Observation.OfTls
     /// </summary>
     public IReadOnlyDictionary<(MemberName Member, TlsSide Side), Handshake> Handshakes { get; init; } =
         new Dictionary<(MemberName, TlsSide), Handshake>();
+
+    /// <summary>The results of the handshakes with backup agents (see <see cref="AgentTrust"/>).</summary>
+    public IReadOnlyDictionary<MemberName, Handshake> AgentHandshakes { get; init; } =
+        new Dictionary<MemberName, Handshake>();
 }
 
 public static class TlsView

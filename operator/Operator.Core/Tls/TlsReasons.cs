@@ -26,7 +26,8 @@ public static class TlsReasons
     public static readonly Reason HandshakeFailed = Reason.Named();
 
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Security)]
-    public static readonly Reason CertificateExpired = Reason.Named(),
+    public static readonly Reason CAStillTrusted = Reason.Named(),
+        CertificateExpired = Reason.Named(),
         CertificateNameDenied = Reason.Named(),
         CertificateUntrusted = Reason.Named(),
         CertManagerForbidden = Reason.Named(),

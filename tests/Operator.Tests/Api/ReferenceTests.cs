@@ -108,7 +108,7 @@ public sealed class ReferenceTests
     static IEnumerable<Instrument> Metrics()
     {
         using var meter = new Meter(nameof(ReferenceTests));
-        new ClusterMetrics(new(_ => null), new(_ => null)).Export(meter);
+        new ClusterMetrics(new(_ => null), new(_ => null), new(_ => null), TimeProvider.System).Export(meter);
         OperatorMetrics.Leader.Observe(() => 0, "store-operator");
         var metrics = new List<Instrument>();
         using var listener = new MeterListener();

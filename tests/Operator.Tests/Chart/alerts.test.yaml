@@ -165,10 +165,10 @@ tests:
           - exp_labels: { severity: warning, namespace: shop, cluster: orders, name: orders-1-server-tls }
             exp_annotations:
               summary: >-
-                Certificate shop/orders-1-server-tls of StoreCluster orders should have been renewed 2h 0m 0s ago.
+                Certificate orders-1-server-tls of StoreCluster shop/orders should have been renewed 2h 0m 0s ago.
               description: >-
                 Two thirds of the certificate's lifetime have passed. Check the CertificatesReady condition and
-                status.blocked to see what prevents the renewal.
+                status.blocked to see what prevents the renewal. A name with a slash is that of a StoreTenant.
               runbook_url: operator/docs/runbooks.md#storecertificatenotrenewed
       - alertname: StoreCertificateExpiringSoon
         eval_time: 27h
@@ -176,11 +176,11 @@ tests:
           - exp_labels: { severity: critical, namespace: shop, cluster: orders, name: orders-1-server-tls }
             exp_annotations:
               summary: >-
-                Certificate shop/orders-1-server-tls of StoreCluster orders has less than one sixth of its lifetime
+                Certificate orders-1-server-tls of StoreCluster shop/orders has less than one sixth of its lifetime
                 left.
               description: >-
                 Connections will fail when the certificate expires. Check the CertificatesReady condition and
-                status.blocked to see what prevents the renewal.
+                status.blocked to see what prevents the renewal. A name with a slash is that of a StoreTenant.
               runbook_url: operator/docs/runbooks.md#storecertificateexpiringsoon
   - name: an unconfirmed CA rotation warns, is critical in its last week, and resolves when it is confirmed
     interval: 4m

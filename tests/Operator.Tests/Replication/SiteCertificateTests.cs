@@ -13,7 +13,7 @@ public sealed class SiteCertificateTests
 {
     /// <summary>The alerts on certificates are computed from status.tls.nextRenewal.</summary>
     [Fact]
-    public void The_copied_certificate_of_another_site_is_reported_before_and_after_it_expires()
+    public void The_copied_certificate_of_another_site_is_reported_when_it_is_due_distrusted_or_expired()
     {
         using var world = new TrustWorld();
         var simulation = world.Simulation;
@@ -21,17 +21,23 @@ public sealed class SiteCertificateTests
             "sites",
             new Dictionary<string, byte[]> { ["replication.key"] = [.. "0123456789abcdef0123456789abcdef"u8] }
         );
-        simulation.Secret("other-site", world.NewCA().Secret("other-site", simulation.Now.UtcDateTime).Data);
+        var other = world.NewCA();
+        simulation.Secret("other-site", other.Secret("other-site", simulation.Now.UtcDateTime).Data);
         var replication = new ReplicationSpec
         {
             CredentialsSecret = new() { Name = "sites" },
             TlsSecret = new() { Name = "other-site" },
         };
-        simulation.Apply(TrustWorld.Orders, Scenario.Spec(1) with { Replication = replication });
+        var spec = Scenario.Spec(1) with { Replication = replication };
+        simulation.Apply(TrustWorld.Orders, spec);
         world.RunUntilValid();
         var next = world.Status.NextRenewal!;
         Assert.Equal("other-site", next.Name);
         Assert.Equal(10, (next.NotAfter - next.RenewAt).TotalDays, tolerance: 0.1);
+
+        simulation.Apply(TrustWorld.Orders, spec with { Tls = new() { DistrustedCAs = [TrustWorld.KeyIdOf(other)] } });
+        world.RunUntil(() => world.Condition.Reason == nameof(TlsReasons.CAStillTrusted));
+        Assert.StartsWith("Secret other-site", world.Condition.Message, StringComparison.Ordinal);
 
         simulation.RunTo(new DateTimeOffset(next.NotAfter));
         world.RunUntil(() => world.Condition.Reason == nameof(TlsReasons.CertificateExpired));

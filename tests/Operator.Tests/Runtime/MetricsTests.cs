@@ -78,7 +78,7 @@ public sealed class MetricsTests : IDisposable
     )]
     public void Metrics_have_the_expected_names(string prefix, string names)
     {
-        new ClusterMetrics(clusters, schedules).Export(meter);
+        CreateMetrics().Export(meter);
         Assert.Empty(names.Split(' ').Select(name => prefix + name).Where(name => !this.names.ContainsKey(name)));
     }
 
@@ -135,7 +135,7 @@ public sealed class MetricsTests : IDisposable
                 }
             );
         clusters.Upsert(world.Cluster());
-        var metrics = new ClusterMetrics(clusters, schedules);
+        var metrics = CreateMetrics();
         metrics.Record(ObjectKey.Of(world.Cluster()), rolloutRatio: null, world.View().RecoverableUntil);
         using var other = new Simulation();
         Scenario.Of("bootstrap").Run(other);
@@ -198,7 +198,7 @@ public sealed class MetricsTests : IDisposable
             );
         }
 
-        new ClusterMetrics(clusters, schedules).Export(meter);
+        CreateMetrics().Export(meter);
         listener.RecordObservableInstruments();
         double? Of(string name) =>
             sums.TryGetValue(
@@ -234,7 +234,7 @@ public sealed class MetricsTests : IDisposable
                 .Status(status => status with { ClusterId = null, InPlaceRestore = inPlaceRestore })
                 .Cluster()
         );
-        new ClusterMetrics(clusters, schedules).Export(meter);
+        CreateMetrics().Export(meter);
         listener.RecordObservableInstruments();
         Assert.Contains(sums.Keys, series =>
             series.StartsWith("storeoperator_cluster_info namespace=shop cluster=orders ", StringComparison.Ordinal)
@@ -253,7 +253,7 @@ public sealed class MetricsTests : IDisposable
         string[] types = ["Ready", "Available", "Stalled", "Degraded", "Reconciling"];
         var time = new FakeTimeProvider();
         using var exporter = new ClusterMetricsExporter(meter, time);
-        new ClusterMetrics(clusters, schedules).Export(meter);
+        CreateMetrics().Export(meter);
         const int clusterCount = 500;
         for (var round = 0; round < 12; round++)
         {
@@ -299,4 +299,6 @@ public sealed class MetricsTests : IDisposable
         // An observable instrument reports its current value, so measurements are not summed.
         sums.AddOrUpdate(series, value, (_, before) => instrument.IsObservable ? value : before + value);
     }
+
+    ClusterMetrics CreateMetrics() => new(clusters, schedules, new(_ => null), TimeProvider.System);
 }

@@ -17,10 +17,12 @@ sealed class MountedSecrets(string @namespace, IReadOnlyDictionary<string, strin
     public int Version { get; private set; }
 
     /// <summary>Returns the non-optional Secret volumes of a pod, or <c>null</c> if the pod has none.</summary>
-    public static MountedSecrets? Of(JsonObject pod)
+    /// <param name="only">The name of the only volume to include, or <c>null</c> for all.</param>
+    public static MountedSecrets? Of(JsonObject pod, string? only = null)
     {
         var volumes = (pod["spec"]!["volumes"] as JsonArray ?? [])
             .Where(volume => volume!["secret"] is { } secret && (bool?)secret["optional"] != true)
+            .Where(volume => only is null || (string?)volume!["name"] == only)
             .ToDictionary(
                 volume => (string)volume!["name"]!,
                 volume => (string)volume!["secret"]!["secretName"]!,

@@ -20,15 +20,20 @@ sealed class SimulatedBackups(TimeProvider time)
     readonly Dictionary<(string Location, StoreGroup Group, string Name), FullBackup> holds = [];
 
     /// <summary>The running agents that have their own pods, by the UID of the pod.</summary>
-    readonly Dictionary<string, (string Ip, string Member, IReadOnlyDictionary<string, string> Flags)> pods = [];
+    readonly Dictionary<string, AgentPod> pods = [];
+
+    sealed record AgentPod(string Ip, string Member, IReadOnlyDictionary<string, string> Flags, MountedSecrets Files);
+
+    /// <summary>The IPs of the agents' pods that refuse connections.</summary>
+    public HashSet<string> Silent { get; } = new(StringComparer.Ordinal);
 
     public bool RunsPod(JsonObject pod) => pods.ContainsKey((string)pod["metadata"]!["uid"]!);
 
-    public void StartPod(JsonObject pod, string ip, IReadOnlyDictionary<string, string> flags)
+    public void StartPod(JsonObject pod, string ip, IReadOnlyDictionary<string, string> flags, MountedSecrets files)
     {
         var variables = pod["spec"]!["containers"]![0]!["env"]!.AsArray();
         var member = (string)variables.Single(variable => (string?)variable!["name"] == "POD_NAME")!["value"]!;
-        pods[(string)pod["metadata"]!["uid"]!] = (ip, member[..^"-0".Length], flags);
+        pods[(string)pod["metadata"]!["uid"]!] = new(ip, member[..^"-0".Length], flags, files);
     }
 
     public void StopPod(JsonObject pod) => pods.Remove((string)pod["metadata"]!["uid"]!);
@@ -40,12 +45,13 @@ sealed class SimulatedBackups(TimeProvider time)
     public StoreProcess? AgentAt(string ip, IEnumerable<StoreGroup> groups) =>
         (
             from pod in pods.Values
-            where pod.Ip == ip
+            where pod.Ip == ip && !Silent.Contains(ip)
             from member in groups.SelectMany(each => each.Members)
             where member.Name == pod.Member && member.Process is not null
             select member.Process! with
             {
                 Agent = pod.Flags,
+                Certificates = pod.Files,
             }
         ).FirstOrDefault();
 

@@ -44,6 +44,9 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     /// <summary>The exit code and message that the pods in <see cref="Crashing"/> report.</summary>
     public SimulatedExit CrashExit { get; set; } = new(1, "panic: simulated crash");
 
+    /// <summary>The names of the agents' pods whose mounted Secrets are not updated.</summary>
+    public HashSet<string> StaleAgents { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Whether all backup agents keep crashing.</summary>
     public bool AgentsCrash { get; set; }
 
@@ -383,6 +386,15 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
 
     void RunSeparateAgent(JsonObject pod, JsonNode agent, Sandbox sandbox)
     {
+        var files = sandbox.Certificates ??= MountedSecrets.Of(pod, only: SimulatedTls.Client)!;
+        var isDue =
+            time.GetUtcNow() >= files.RefreshAt || !JsonNode.DeepEquals(sandbox.Annotations, AnnotationsOf(pod));
+        if (!store.Backups.RunsPod(pod) || (isDue && !StaleAgents.Contains(ObjectTable.KeyOf(pod).Name)))
+        {
+            sandbox.Annotations = AnnotationsOf(pod)?.DeepClone();
+            files.Refresh(table, time.GetUtcNow() + TimeSpan.FromSeconds(20));
+        }
+
         if (store.Backups.RunsPod(pod))
             return;
         var next = (JsonObject)pod.DeepClone();
@@ -392,7 +404,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         {
             var ip = AddressOf(++addresses);
             next["status"] = new JsonObject { ["phase"] = "Running", ["podIP"] = ip };
-            store.Backups.StartPod(pod, ip, FlagsOf(pod, agent));
+            store.Backups.StartPod(pod, ip, FlagsOf(pod, agent), files);
         }
 
         if (!JsonNode.DeepEquals(next, pod))

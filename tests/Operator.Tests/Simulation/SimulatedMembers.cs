@@ -48,10 +48,12 @@ sealed class SimulatedMembers(
             return store.Backups.Respond(process, request, writes, isPlaintext: true);
         if (tls?.Handshake(process, endpoint, onCertificate) is { } rejection)
             throw new HttpRequestException("the TLS handshake failed", new AuthenticationException(rejection));
+        if (request.RequestUri!.AbsolutePath == "/version")
+            return new HttpResponseMessage(
+                endpoint.Port == Ports.AgentControl ? HttpStatusCode.NotFound : HttpStatusCode.OK
+            );
         if (endpoint.Port == Ports.AgentControl)
             return store.Backups.Respond(process, request, writes, isPlaintext: false);
-        if (request.RequestUri!.AbsolutePath == "/version")
-            return new HttpResponseMessage(HttpStatusCode.OK);
         var body = (await request.Content!.ReadAsByteArrayAsync(cancellationToken))[5..];
         try
         {

@@ -108,7 +108,7 @@ sealed class SimulatedOperator : IDisposable
         var log = NullLogger.Instance;
         var api = new KubeApi(new HttpClient(new SimulatedApi(table, writes)), new Uri("http://simulated/"), null);
         caches = new Caches(api, [], queues, time, log);
-        Metrics = new ClusterMetrics(caches.Clusters, caches.Schedules);
+        Metrics = new ClusterMetrics(caches.Clusters, caches.Schedules, caches.Tenants, time);
         HttpMessageHandler Dial(MemberEndpoint endpoint, Action<string>? onCertificate) =>
             new SimulatedMembers(store, tls, writes, endpoint, onCertificate);
         members = new MemberPool(time, Dial, deadlines: false);

@@ -71,6 +71,40 @@ public sealed class TrustBundleTests : IDisposable
         Assert.Null(Simulation.Tls.RejectionOf(world.ClientOf(ca, ca.Pem)));
     }
 
+    [Fact]
+    public void A_distrusted_intermediate_CA_is_reported_for_as_long_as_its_root_is_trusted()
+    {
+        var root = world.NewCA();
+        var (stolen, next) = (root.Intermediate(), root.Intermediate());
+        world.ConfigMap(Company, Key, root.Pem + stolen.Pem + next.Pem);
+        world.Start(WithConfigMap, replicas: 1);
+        world.ConfigMap(Company, Key, root.Pem + next.Pem);
+        world.Apply(WithConfigMap with { DistrustedCAs = [KeyIdOf(stolen)] }, replicas: 1);
+        Simulation.Run(TimeSpan.FromSeconds(30));
+        Assert.DoesNotContain(stolen.Pem, Simulation.Tls.ClientOf(Orders).Trusted!, StringComparison.Ordinal);
+        Assert.Equal(("False", nameof(TlsReasons.CAStillTrusted)), (world.Condition.Status, world.Condition.Reason));
+        Assert.Contains($"add {KeyIdOf(root)} to", world.Condition.Message, StringComparison.Ordinal);
+        Assert.Contains(world.Status.TrustedCAs!, ca => ca.KeyId == KeyIdOf(stolen));
+
+        world.Apply(WithConfigMap with { DistrustedCAs = [KeyIdOf(stolen), KeyIdOf(root)] }, replicas: 1);
+        world.RunUntilValid();
+        Assert.DoesNotContain(world.Status.TrustedCAs!, ca => ca.KeyId == KeyIdOf(stolen));
+        Assert.Contains(world.Status.TrustedCAs!, ca => ca.KeyId == KeyIdOf(next));
+    }
+
+    [Fact]
+    public void A_certificate_whose_chain_contains_a_distrusted_CA_is_not_valid()
+    {
+        var (root, now) = (world.NewCA(), Simulation.Now.UtcDateTime);
+        var stolen = root.Intermediate();
+        var (pem, key) = stolen.Sign(["*.orders-peers.shop.svc"], now.AddHours(-1), now.AddDays(30));
+        Simulation.Secret(Corporate, ExternalCA.Secret(Corporate, pem + stolen.Pem, key, root.Pem).Data);
+        world.Apply(IssuedBy(Provided) with { DistrustedCAs = [KeyIdOf(stolen)] }, replicas: 1);
+        Simulation.Run(TimeSpan.FromSeconds(5));
+        Assert.Equal(nameof(TlsReasons.CertificateUntrusted), world.Condition.Reason);
+        Assert.Contains("spec.tls.distrustedCAs", world.Condition.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("other", 1, "must have PEM certificates in the key trust-bundle.pem")]
     [InlineData(Key, 0, "must have PEM certificates in the key trust-bundle.pem")]

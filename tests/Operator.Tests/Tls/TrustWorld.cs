@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using k8s;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
@@ -99,6 +100,22 @@ sealed class TrustWorld : IDisposable
     public bool TrustsOnly(ExternalCA ca) =>
         Status is { PeerRotation: null, ClientRotation: null }
         && Status.TrustedCAs!.All(one => one.KeyId == KeyIdOf(ca));
+
+    /// <summary>Returns the pods to which the client Service routes.</summary>
+    public IReadOnlyList<string> Endpoints()
+    {
+        var service = KubernetesJson
+            .Deserialize<V1Service>(Simulation.Table.Get("services", Simulation.Key(Orders))!.ToJsonString())
+            .Spec;
+        return
+        [
+            .. from item in Simulation.Table.List("pods")
+            let pod = KubernetesJson.Deserialize<V1Pod>(item.ToJsonString())
+            where service.Selector.All(label => pod.GetLabel(label.Key) == label.Value)
+            where service.PublishNotReadyAddresses == true || Conditions.IsReady(pod)
+            select pod.Name(),
+        ];
+    }
 
     public void Dispose() => Simulation.Dispose();
 }
