@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
@@ -181,11 +182,8 @@ public sealed class KubernetesBackupIsolationTests
         await Kubectl.UntilAsync(
             async () =>
             {
-                var backup = await Kubectl.ReadAsync("storebackups", $"{cluster}-{suffix}");
-                var text =
-                    backup.TryGetProperty("status", out var status) && status.TryGetProperty("phase", out var phase)
-                        ? $"{phase} {status.GetProperty("message")}"
-                        : "";
+                var backup = JsonObject.Create(await Kubectl.ReadAsync("storebackups", $"{cluster}-{suffix}"))!;
+                var text = $"{backup["status"]?["phase"]} {backup["status"]?["message"]}";
                 return text.Contains(expected, StringComparison.Ordinal) ? null : $"expected '{expected}': {text}";
             },
             WaitTimeout
