@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Store.Tls;
@@ -51,6 +52,29 @@ public static class TlsClient
                 && chain is not null
                 && accept(Inspect(server, chain, (stream as SslStream)?.TargetHostName ?? "", trusted?.Invoke())),
         };
+
+    /// <summary>
+    /// Replaces the validation in a handler that a library has configured, and keeps its client certificate.
+    /// KubernetesClient would ignore the host name, and trust the system's CAs in addition to the cluster's.
+    /// </summary>
+    /// <param name="trusted">The trusted CAs, or <c>null</c> to use the system trust store.</param>
+    public static void ReplaceValidation(SocketsHttpHandler handler, X509Certificate2Collection? trusted)
+    {
+        var own = Options(certificate: null, trusted is null ? null : () => trusted, Require);
+        handler.SslOptions.AllowTlsResume = own.AllowTlsResume;
+        handler.SslOptions.CertificateChainPolicy = own.CertificateChainPolicy;
+        handler.SslOptions.RemoteCertificateValidationCallback = own.RemoteCertificateValidationCallback;
+
+        static bool Require(ServerCertificate server) =>
+            server switch
+            {
+                { IsValid: true } => true,
+                { MatchesHost: false } => throw new AuthenticationException(
+                    $"the server certificate is not valid for {server.Host}"
+                ),
+                _ => throw new AuthenticationException($"untrusted certificate: {server.Chain.Reason}"),
+            };
+    }
 
     static ServerCertificate Inspect(
         X509Certificate2 server,

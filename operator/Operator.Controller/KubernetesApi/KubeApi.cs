@@ -40,12 +40,17 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
 
     public static KubeApi Connect(KubernetesClientConfiguration configuration)
     {
+        var last = new ProxyErrorHandler(HttpClient.DefaultProxy);
         var kubernetes = new Kubernetes(
             configuration,
             new RetryAfterHandler(TimeProvider.System),
             new RestClientMetrics(),
-            new ProxyErrorHandler(HttpClient.DefaultProxy)
+            last
         );
+        if (!configuration.SkipTlsVerify)
+            TlsClient.ReplaceValidation((SocketsHttpHandler)last.InnerHandler!, configuration.SslCaCerts);
+        if (configuration.TlsServerName is { Length: > 0 } serverName)
+            kubernetes.HttpClient.DefaultRequestHeaders.Host = serverName;
         return new KubeApi(kubernetes.HttpClient, kubernetes.BaseUri, kubernetes.Credentials);
     }
 

@@ -25,7 +25,10 @@ public sealed class ApiServer : IDisposable
     ApiServer(KubernetesClientConfiguration configuration)
     {
         this.configuration = configuration;
-        client = new(configuration, new ProxyErrorHandler(HttpClient.DefaultProxy));
+        var last = new ProxyErrorHandler(HttpClient.DefaultProxy);
+        client = new(configuration, last);
+        if (!configuration.SkipTlsVerify)
+            TlsClient.ReplaceValidation((SocketsHttpHandler)last.InnerHandler!, configuration.SslCaCerts);
     }
 
     /// <summary>The server's URL and the context's name, for messages.</summary>

@@ -1,6 +1,8 @@
+using System.Security.Cryptography.X509Certificates;
 using k8s;
 using k8s.KubeConfigModels;
 using Store.Protocol;
+using Store.Tls;
 
 namespace Store.Kubernetes.Api;
 
@@ -40,7 +42,23 @@ public static class Kubeconfig
             Clusters = [.. all.SelectMany(file => file.Clusters ?? []).DistinctBy(entry => entry.Name)],
             Users = [.. all.SelectMany(file => file.Users ?? []).DistinctBy(entry => entry.Name)],
         };
-        return KubernetesClientConfiguration.BuildConfigFromConfigObject(merged, context);
+        var configuration = KubernetesClientConfiguration.BuildConfigFromConfigObject(merged, context);
+        if (configuration.SslCaCerts is not null)
+            configuration.SslCaCerts = ReadCAs(merged, configuration.CurrentContext);
+        return configuration;
+    }
+
+    /// <summary>Reads all CAs of a context's cluster. The library reads only the first one of a bundle.</summary>
+    static X509Certificate2Collection ReadCAs(K8SConfiguration file, string context)
+    {
+        // The library ignores the case of names.
+        var names = StringComparer.OrdinalIgnoreCase;
+        var name = file.Contexts.First(entry => names.Equals(entry.Name, context)).ContextDetails.Cluster;
+        var cluster = file.Clusters.First(entry => names.Equals(entry.Name, name)).ClusterEndpoint;
+        var bundle = cluster.CertificateAuthorityData is { Length: > 0 } data
+            ? new PemFile("certificate-authority-data", Convert.FromBase64String(data))
+            : PemFile.Read(cluster.CertificateAuthority);
+        return bundle.Certificates();
     }
 
     /// <summary>Reads a file, and resolves the paths in it against its own directory.</summary>

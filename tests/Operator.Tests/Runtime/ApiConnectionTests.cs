@@ -34,6 +34,32 @@ public sealed class ApiConnectionTests
     }
 
     [Theory]
+    [InlineData("127.0.0.1", null, true)]
+    [InlineData("node.example", null, false)]
+    [InlineData("api.example", "api.example", true)]
+    public async Task The_certificate_must_name_the_API_server(string host, string? serverName, bool isAccepted)
+    {
+        using var ca = new TestCA("kubernetes");
+        using var certificate = ca.Sign("server", validFor: null, host);
+        await using var server = new CannedServer("200 OK") { Certificate = certificate };
+        var api = KubeApi.Connect(
+            new()
+            {
+                Host = server.Url,
+                SslCaCerts = [ca.Certificate],
+                TlsServerName = serverName,
+            }
+        );
+
+        var failure = await Record.ExceptionAsync(() =>
+            api.PatchStatusAsync<V1Pod>(new ObjectKey("shop", "pod"), "{}", Token)
+        );
+
+        Assert.Equal(isAccepted ? null : typeof(HttpRequestException), failure?.GetType());
+        Assert.Equal(isAccepted, !server.Requests.IsEmpty);
+    }
+
+    [Theory]
     [Tier2]
     [InlineData(true)]
     [InlineData(false)]

@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
 namespace Testing;
@@ -29,7 +32,10 @@ public sealed class CannedServer : IAsyncDisposable
 
     public string Authority { get; }
 
-    public string Url => $"http://{Authority}";
+    /// <summary>The certificate for HTTPS, or <c>null</c> for plaintext.</summary>
+    public X509Certificate2? Certificate { get; init; }
+
+    public string Url => $"{(Certificate is null ? "http" : "https")}://{Authority}";
 
     /// <summary>The requests so far, each with its request line, headers and ASCII body.</summary>
     public ConcurrentQueue<string> Requests { get; } = new();
@@ -41,16 +47,26 @@ public sealed class CannedServer : IAsyncDisposable
             using var client = await listener.AcceptTcpClientAsync(stopping.Token);
             try
             {
-                await RespondAsync(client.GetStream());
+                await (
+                    Certificate is null ? RespondAsync(client.GetStream()) : RespondWithTlsAsync(client.GetStream())
+                );
             }
-            catch (IOException)
+            catch (Exception e) when (e is IOException or AuthenticationException)
             {
                 // The client has closed the connection.
             }
         }
     }
 
-    async Task RespondAsync(NetworkStream stream)
+    async Task RespondWithTlsAsync(Stream stream)
+    {
+        await using var tls = new SslStream(stream);
+        var options = new SslServerAuthenticationOptions { ServerCertificate = Certificate };
+        await tls.AuthenticateAsServerAsync(options, stopping.Token);
+        await RespondAsync(tls);
+    }
+
+    async Task RespondAsync(Stream stream)
     {
         using var reader = new StreamReader(stream);
         var (request, body) = (new StringBuilder(), Array.Empty<char>());
