@@ -61,7 +61,7 @@ public sealed class CertificateStore
 
     /// <summary>
     /// The certificates to use for the next handshake. If the files are invalid or inconsistent, for example while they
-    /// are being written, the last valid set remains in use.
+    /// are being written, the last valid set remains in use, with the current revocation list if that is valid.
     /// </summary>
     public TlsMaterial Current
     {
@@ -109,7 +109,20 @@ public sealed class CertificateStore
 
     void Refresh()
     {
-        var read = TlsFiles.Read(Options);
+        try
+        {
+            Use(TlsFiles.Read(Options));
+        }
+        catch (PemException)
+        {
+            // A failed renewal must not delay a revocation.
+            Use(files with { Crl = TlsFiles.ReadCrl(Options) });
+            throw;
+        }
+    }
+
+    void Use(TlsFiles read)
+    {
         if (read == files)
             return;
         var next = read.Parse();

@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 
 namespace Store.Net.Certificates;
 
@@ -16,10 +18,19 @@ public sealed record ClientCertificateName(string CommonName)
 {
     const string CommonNameOid = "2.5.4.3";
 
-    internal static ClientCertificateName Parse(X509Certificate2 certificate)
+    /// <summary>The characters of a PrintableString, with the asterisk and the ampersand that Go allows.</summary>
+    static readonly SearchValues<byte> Printable = SearchValues.Create(
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789 '()+,-./:=?*&"u8
+    );
+
+    internal static ClientCertificateName Parse(X509Certificate2 certificate) =>
+        new(CommonNameOf(certificate.SubjectName));
+
+    /// <exception cref="AsnContentException">The name is malformed.</exception>
+    internal static string CommonNameOf(X500DistinguishedName subject)
     {
         var name = "";
-        var parts = new AsnReader(certificate.SubjectName.RawData, AsnEncodingRules.DER).ReadSequence();
+        var parts = new AsnReader(subject.RawData, AsnEncodingRules.DER).ReadSequence();
         while (parts.HasData)
         {
             var set = parts.ReadSetOf(skipSortOrderValidation: true);
@@ -31,12 +42,28 @@ public sealed record ClientCertificateName(string CommonName)
             }
         }
 
-        return new(name);
+        return name;
     }
 
     static string ReadString(AsnReader value)
     {
         var tag = value.PeekTag();
-        return tag.TagClass == TagClass.Universal ? value.ReadCharacterString((UniversalTagNumber)tag.TagValue) : "";
+        if (tag.TagClass != TagClass.Universal)
+            return "";
+        var content = value.PeekContentBytes().Span;
+        var type = (UniversalTagNumber)tag.TagValue;
+        return type switch
+        {
+            UniversalTagNumber.PrintableString when !content.ContainsAnyExcept(Printable) => Encoding.ASCII.GetString(
+                content
+            ),
+            UniversalTagNumber.UTF8String
+            or UniversalTagNumber.BMPString
+            or UniversalTagNumber.T61String
+            or UniversalTagNumber.IA5String
+            or UniversalTagNumber.NumericString
+            or UniversalTagNumber.VisibleString => value.ReadCharacterString(type),
+            _ => throw new AsnContentException("the common name is not a valid string"),
+        };
     }
 }

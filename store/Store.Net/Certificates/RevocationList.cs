@@ -13,7 +13,8 @@ namespace Store.Net.Certificates;
 /// </summary>
 /// <remarks>
 /// The CRL file is trusted in the same way as the CA file, so the signatures and dates of the CRLs are not verified.
-/// etcd does not verify them either.
+/// etcd does not verify them either. It also ignores their issuers, which are compared here only by common name: some
+/// Go programs reorder or omit the other attributes of a CA when they write its CRL.
 /// </remarks>
 public sealed class RevocationList
 {
@@ -47,7 +48,12 @@ public sealed class RevocationList
 
     public bool Contains(X509Certificate2 certificate) =>
         revoked.Count > 0
-        && revoked.Contains((certificate.IssuerName.Name, new(certificate.SerialNumberBytes.Span, isBigEndian: true)));
+        && revoked.Contains(
+            (
+                ClientCertificateName.CommonNameOf(certificate.IssuerName),
+                new(certificate.SerialNumberBytes.Span, isBigEndian: true)
+            )
+        );
 
     static List<(string, BigInteger)> ReadEntries(byte[] der)
     {
@@ -55,7 +61,7 @@ public sealed class RevocationList
         if (list.PeekTag().HasSameClassAndValue(Asn1Tag.Integer))
             list.ReadInteger(); // version
         list.ReadSequence(); // signature
-        var issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
+        var issuer = ClientCertificateName.CommonNameOf(new X500DistinguishedName(list.ReadEncodedValue().Span));
         if (!IsTime(list.PeekTag()))
             throw new FormatException("invalid revocation list: the issue date (thisUpdate) is missing");
         list.ReadEncodedValue();

@@ -25,9 +25,12 @@ sealed record TlsFiles(
             PemFile.Read(flag + "client-cert-file", options.DialCertFile),
             PemFile.Read(flag + "client-key-file", options.DialKeyFile),
             PemFile.Read(flag + "trusted-ca-file", options.TrustedCAFile),
-            PemFile.Read(options.FlagPrefix.Length == 0 ? "--client-crl-file" : flag + "crl-file", options.CrlFile)
+            ReadCrl(options)
         );
     }
+
+    public static PemFile? ReadCrl(TlsOptions options) =>
+        PemFile.Read($"--{(options.FlagPrefix.Length == 0 ? "client-" : options.FlagPrefix)}crl-file", options.CrlFile);
 
     public TlsMaterial Parse()
     {

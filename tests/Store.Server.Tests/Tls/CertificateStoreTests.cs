@@ -36,19 +36,40 @@ public sealed class CertificateStoreTests : IDisposable
         Assert.Contains("the private key does not match the certificate", failure.Message);
     }
 
+    [Fact]
+    public void A_revocation_takes_effect_while_the_other_files_are_inconsistent()
+    {
+        using var client = ca.SignClient("client");
+        files.Write("crl.pem", ca.Revoke());
+        var store = Open(
+            pause: () => File.Copy(files["next.key"], files["server.key"], overwrite: true),
+            files["crl.pem"]
+        );
+        files.Write("server.key", "");
+        Assert.False(store.Current.Crl.Contains(client));
+
+        files.Write("crl.pem", ca.Revoke(client));
+
+        Assert.True(store.Current.Crl.Contains(client));
+        Assert.Equal("CN=next", store.Current.Server.TargetCertificate.Subject);
+        files.Write("crl.pem", "");
+        Assert.True(store.Current.Crl.Contains(client));
+    }
+
     public void Dispose()
     {
         files.Dispose();
         ca.Dispose();
     }
 
-    CertificateStore Open(Action pause)
+    CertificateStore Open(Action pause, string crl = "")
     {
         var options = new TlsOptions
         {
             FlagPrefix = "",
             CertFile = files["server.crt"],
             KeyFile = files["server.key"],
+            CrlFile = crl,
         };
         return CertificateStore.Open(options, TimeProvider.System, NullLogger.Instance, pause);
     }
