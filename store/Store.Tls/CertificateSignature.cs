@@ -31,8 +31,11 @@ static class CertificateSignature
         if (HashOf(certificate) is not { } hash)
             return false;
         var parts = PartsOf(certificate);
-        var signed = parts.ReadEncodedValue().Span;
-        parts.ReadSequence();
+        var content = parts.ReadEncodedValue();
+        // The signature does not cover the outer copy of the algorithm (RFC 5280 §4.1.1.2).
+        if (!parts.ReadEncodedValue().Span.SequenceEqual(SignedAlgorithmOf(content).Span))
+            return false;
+        var signed = content.Span;
         var signature = parts.ReadBitString(out _);
         if (algorithm.StartsWith(RsaPrefix, StringComparison.Ordinal))
         {
@@ -80,6 +83,15 @@ static class CertificateSignature
         return parameters.HasData && parameters.PeekTag().HasSameClassAndValue(hash)
             ? parameters.ReadSequence(hash).ReadSequence().ReadObjectIdentifier()
             : null;
+    }
+
+    static ReadOnlyMemory<byte> SignedAlgorithmOf(ReadOnlyMemory<byte> content)
+    {
+        var fields = new AsnReader(content, AsnEncodingRules.DER).ReadSequence();
+        if (fields.PeekTag().TagClass == TagClass.ContextSpecific)
+            fields.ReadEncodedValue(); // version
+        fields.ReadEncodedValue(); // serialNumber
+        return fields.ReadEncodedValue();
     }
 
     /// <summary>Returns a reader for the signed content, the algorithm and the signature.</summary>

@@ -24,7 +24,7 @@ static class ChainRules
     ];
 
     /// <param name="path">The certificates from the leaf to the trusted one.</param>
-    public static ChainResult Check(X509Certificate2[] path, string[] purposes, DateTime utcNow)
+    public static ChainResult Check(X509Certificate2[] path, string[] purposes, DateTime utcNow, NameConstraints names)
     {
         // The CAs come first, so that no message quotes a certificate that its issuer was not allowed to sign.
         for (var i = path.Length - 1; i >= 0; i--)
@@ -41,7 +41,8 @@ static class ChainRules
             }
             var problem = CertificateKey.FindProblem(certificate, CertificateKey.MinRemoteRsaBits)
                 ?? FindExtensionProblem(certificate)
-                ?? (i == 0 ? null : FindIssuerProblem(certificate, path[..i], isTrusted: i == path.Length - 1));
+                ?? (i == 0 ? null : FindIssuerProblem(certificate, path[..i], isTrusted: i == path.Length - 1))
+                ?? (i == 0 ? null : names.FindViolation(certificate, path[..i]));
             if (problem is not null)
                 return new(ChainError.Other, $"{name} {problem}", path);
         }
@@ -78,15 +79,19 @@ static class ChainRules
                 return $"has the unsupported critical extension {oid}";
         }
 
-        return null;
+        return
+            certificate.Extensions[NameConstraints.SubjectAlternativeName] is { Critical: true }
+            && !NameConstraints.HasSupportedName(certificate)
+            ? "has critical subject alternative names, none of which is of a supported kind"
+            : null;
     }
 
     /// <param name="issued">The certificates on the path that precede the CA, starting with the leaf.</param>
     static string? FindIssuerProblem(X509Certificate2 ca, X509Certificate2[] issued, bool isTrusted)
     {
         var basic = ca.Extensions.OfType<X509BasicConstraintsExtension>().FirstOrDefault();
-        // Certificates before version 3 have no extensions. Such a certificate is a CA only if it is trusted.
-        var isCA = basic?.CertificateAuthority ?? (isTrusted && ca.Version < 3);
+        // Certificates before version 3 must not have extensions. Such a certificate is a CA only if it is trusted.
+        var isCA = (isTrusted || ca.Version >= 3) && (basic?.CertificateAuthority ?? ca.Version < 3);
         if (!isCA)
             return "may not sign certificates, because its basic constraints do not mark it as a CA";
         if (
@@ -97,6 +102,6 @@ static class ChainRules
             return "may not sign certificates, because its key usage lacks keyCertSign";
         if (basic is { HasPathLengthConstraint: true } && issued.Length - 1 > basic.PathLengthConstraint)
             return $"allows at most {basic.PathLengthConstraint} intermediate CAs";
-        return NameConstraints.FindViolation(ca, issued);
+        return null;
     }
 }

@@ -69,12 +69,13 @@ public static class ChainValidator
         var now = policy.VerificationTimeIgnored ? DateTime.UtcNow : policy.VerificationTime.ToUniversalTime();
         string[] purposes = [.. policy.ApplicationPolicy.Cast<Oid>().Select(purpose => purpose.Value!)];
         var builder = new ChainBuilder(trusted, policy.ExtraStore);
+        var names = new NameConstraints();
         ChainResult? rejected = null;
         try
         {
             foreach (var path in builder.FindPaths(certificate))
             {
-                var result = ChainRules.Check(path, purposes, now);
+                var result = ChainRules.Check(path, purposes, now, names);
                 if (result.IsTrusted)
                     return result;
                 rejected ??= result;

@@ -155,6 +155,12 @@ sealed record CertificateVariation(string Name, ValidAs Verdict, Action<Certific
                 Dns("*.a.example.com"),
                 excluded: [Dns("db.example.com")]
             ),
+            Constrained(
+                "a name with a space",
+                ValidAs.None,
+                Dns("a b.example.com"),
+                permitted: [Dns("localhost"), Dns("example.com")]
+            ),
             Constrained("a permitted address", ValidAs.Both, Address("127.1.2.3"), permitted: [Address("127.0.0.0/8")]),
             Constrained(
                 "an address of another family",
@@ -225,6 +231,13 @@ sealed record CertificateVariation(string Name, ValidAs Verdict, Action<Certific
             ),
             new("an unknown critical extension", ValidAs.None, setup =>
                 setup.Pick([.. setup.Path]).Set(Private, DerNull.Instance, isCritical: true)
+            ),
+            new("critical names of an unsupported kind", ValidAs.None, setup =>
+                setup.Leaf.Set(
+                    X509Extensions.SubjectAlternativeName,
+                    new GeneralNames(new GeneralName(GeneralName.RegisteredID, Private)),
+                    isCritical: true
+                )
             ),
             new("a required policy", ValidAs.Both, setup => RequirePolicy(setup, Private)) { NeedsIntermediate = true },
             new("another policy than the required one", ValidAs.None, setup =>
