@@ -55,7 +55,7 @@ public static class TlsClient
 
     /// <summary>
     /// Replaces the validation in a handler that a library has configured, and keeps its client certificate.
-    /// KubernetesClient would ignore the host name, and trust the system's CAs in addition to the cluster's.
+    /// KubernetesClient.Aot would accept a certificate of the cluster's CA for any host name.
     /// </summary>
     /// <param name="trusted">The trusted CAs, or <c>null</c> to use the system trust store.</param>
     public static void ReplaceValidation(SocketsHttpHandler handler, X509Certificate2Collection? trusted)
