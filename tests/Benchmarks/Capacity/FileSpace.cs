@@ -9,14 +9,15 @@ static partial class FileSpace
     const int DoNotNeed = 4;
     const int PunchHoleAndKeepSize = 3;
 
-    /// <summary>Removes the files in a directory from the page cache, so that the next reads go to the disk.</summary>
-    public static void Evict(string directory)
+    static readonly string[] MemberDirectories = ["wal", "state", "reserve", "snap"];
+
+    /// <summary>Removes a member's database from the page cache, so that the next reads go to the disk.</summary>
+    public static void Evict(MemberProcess member)
     {
-        foreach (
-            var path in Directory
-                .EnumerateFiles(directory, "*.sst", SearchOption.AllDirectories)
-                .Concat(Directory.EnumerateFiles(directory, "index", SearchOption.AllDirectories))
-        )
+        var paths = DirectoriesOf(member)
+            .SelectMany(directory => Directory.EnumerateFiles(directory, "*", SearchOption.AllDirectories))
+            .Where(path => Path.GetExtension(path) == ".sst" || Path.GetFileName(path) == "index");
+        foreach (var path in paths)
         {
             try
             {
@@ -42,6 +43,12 @@ static partial class FileSpace
         new DirectoryInfo(directory)
             .EnumerateFiles("*", SearchOption.AllDirectories)
             .Sum(file => file.Exists ? file.Length : 0);
+
+    public static long BytesOf(MemberProcess member) => DirectoriesOf(member).Sum(BytesIn);
+
+    /// <summary>A listing of their parent would look like a copy, for which a member keeps obsolete files.</summary>
+    static IEnumerable<string> DirectoriesOf(MemberProcess member) =>
+        MemberDirectories.Select(name => Path.Combine(member.DataDirectory, "member", name)).Where(Directory.Exists);
 
     [LibraryImport("libc")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -25,7 +25,7 @@ sealed class PhaseTable(MemberProcess member, CancellationToken stop)
     /// <param name="run">Runs the phase and returns the text of the result column.</param>
     public async Task MeasureAsync(string phase, Func<Task<string>> run)
     {
-        FileSpace.Evict(member.DirectoryPath);
+        FileSpace.Evict(member);
         // This resets the peak resident memory. See proc_pid_clear_refs(5).
         await File.WriteAllTextAsync($"/proc/{member.ProcessId}/clear_refs", "5", stop);
         var (started, cpu) = (Stopwatch.GetTimestamp(), member.Cpu());
@@ -38,7 +38,7 @@ sealed class PhaseTable(MemberProcess member, CancellationToken stop)
     /// <summary>Starts the member and measures the time until it serves a linearizable read.</summary>
     public async Task MeasureStartAsync(string phase, string result = "")
     {
-        FileSpace.Evict(member.DirectoryPath);
+        FileSpace.Evict(member);
         var started = Stopwatch.GetTimestamp();
         member.Start();
         // A channel backs off for seconds after a failed connection attempt, so wait for the port first.
@@ -81,5 +81,5 @@ sealed class PhaseTable(MemberProcess member, CancellationToken stop)
         return Math.Max(peak, DiskBytes());
     }
 
-    long DiskBytes() => FileSpace.BytesIn(member.DataDirectory);
+    long DiskBytes() => FileSpace.BytesOf(member);
 }

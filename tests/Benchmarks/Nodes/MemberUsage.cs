@@ -43,7 +43,7 @@ sealed class MemberUsage(IReadOnlyList<MemberProcess> members)
             cpuByProcess[member.ProcessId] = (first, cpu);
             ResidentBytes = Math.Max(ResidentBytes, member.ResidentBytes());
             AnonymousBytes = Math.Max(AnonymousBytes, member.AnonymousBytes());
-            DiskBytes = Math.Max(DiskBytes, FileSpace.BytesIn(member.DataDirectory));
+            DiskBytes = Math.Max(DiskBytes, FileSpace.BytesOf(member));
         }
     }
 
