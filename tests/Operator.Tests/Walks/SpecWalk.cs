@@ -469,6 +469,9 @@ sealed class SpecWalk : IWalk
         // A recreated StoreCluster has no earlier spec to roll back to, so no member can start without its image.
         if (isStopped && IsImageMissing())
             return;
+        // Its copies of the certificates were deleted with it, and only a valid certificate is copied again.
+        if (isStopped && externalCertificates.Affects(CurrentSpec()))
+            return;
         // A deleted pod cannot start without its certificate. The quorum must return once the Secret is repaired.
         if (hasStoppedQuorum && externalCertificates.ActiveFault is not null)
             return;

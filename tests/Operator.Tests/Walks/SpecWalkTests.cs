@@ -16,6 +16,7 @@ public sealed class SpecWalkTests
                 soakCount: 16,
                 regressions:
                 [
+                    728146869,
                     369678452,
                     268572607,
                     286824290,
