@@ -1,7 +1,7 @@
 namespace Operator.Core.Model;
 
 /// <summary>A cluster's feature levels, as one of its members reported them. See upgrade.proto.</summary>
-/// <param name="AvailableLevel">The highest level that all members support, apart from those that never started.</param>
+/// <param name="AvailableLevel">The highest level that is supported by all members that have ever started.</param>
 public sealed record UpgradeState(int FeatureLevel, int AvailableLevel) : Observation;
 
 /// <summary>The StoreCluster versions that the members have published. Their own status has etcd's version.</summary>
