@@ -54,6 +54,10 @@ sealed class SimulatedCluster : IAsyncDisposable
 
     public ulong Leader { get; set; } = 3;
 
+    public ulong Incarnation { get; private set; } = SimulatedMember.Incarnation;
+
+    public Ancestry? Ancestry { get; private set; }
+
     public uint FeatureLevel { get; set; } = Protocol.FeatureLevels.Newest;
 
     /// <summary>How long a member takes to send a full snapshot.</summary>
@@ -87,6 +91,17 @@ sealed class SimulatedCluster : IAsyncDisposable
     {
         await Agents[agent].DisposeAsync();
         Agents[agent] = new(this, Agents[agent].MemberId, random.Next());
+    }
+
+    /// <summary>Starts a new backup set, as a restore of the latest state does.</summary>
+    public async Task BeginIncarnationAsync()
+    {
+        Ancestry = new(
+            [BackupName.FormatId(Incarnation++), .. Ancestry?.Incarnations ?? []],
+            new(Position.Revision, Position.Revision, Now)
+        );
+        for (var agent = 0; agent < Agents.Count; agent++)
+            await RestartAsync(agent);
     }
 
     public Task<CatalogContent> ReadAsync() => new BackupCatalog(Bucket.Connect(), OwnerKey).ReadAsync("", default);

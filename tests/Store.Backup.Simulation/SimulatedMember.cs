@@ -70,7 +70,8 @@ sealed class SimulatedMember(SimulatedCluster cluster, ulong id) : IMember
             IsLearner: false
         )
         {
-            Incarnation = BackupName.FormatId(Incarnation),
+            Incarnation = BackupName.FormatId(cluster.Incarnation),
+            Ancestry = cluster.Ancestry,
             FeatureLevel = cluster.FeatureLevel,
         };
 
@@ -78,7 +79,7 @@ sealed class SimulatedMember(SimulatedCluster cluster, ulong id) : IMember
         new()
         {
             ClusterId = ClusterId,
-            Incarnation = Incarnation,
+            Incarnation = cluster.Incarnation,
             MemberId = id,
             AppliedIndex = cluster.EarlierEntries + pinned.View.Applied.Value,
             Revision = pinned.View.Revision.Value,

@@ -147,6 +147,32 @@ public sealed class AgentScenarioTests
     }
 
     [Fact]
+    public async Task The_set_from_before_a_restore_is_removed_once_it_has_expired()
+    {
+        await using var cluster = new SimulatedCluster();
+        await cluster.WriteForAsync(TimeSpan.FromSeconds(5));
+        var former = (await cluster.ReadAsync()).Backups[0].DirectoryPath;
+        await cluster.BeginIncarnationAsync();
+
+        await BackUpAsync(days: 4);
+        Assert.Contains((await cluster.ReadAsync()).Backups, backup => backup.DirectoryPath == former);
+        await BackUpAsync(days: 45);
+        Assert.DoesNotContain(cluster.Bucket.Objects, stored =>
+            stored.Name.StartsWith(former, StringComparison.Ordinal)
+        );
+        Assert.Equal(cluster.Machine.Dump(), (await cluster.RestoreAsync(new RecoveryTarget.Latest())).State.Dump());
+
+        async Task BackUpAsync(int days)
+        {
+            for (var day = 0; day < days; day++)
+            {
+                cluster.Machine.Put("key", $"{day}");
+                await cluster.TickAsync(TimeSpan.FromDays(1));
+            }
+        }
+    }
+
+    [Fact]
     public async Task An_emptied_location_gets_a_full_backup_within_a_minute()
     {
         await using var cluster = new SimulatedCluster();

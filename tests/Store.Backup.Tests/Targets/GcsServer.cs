@@ -23,6 +23,9 @@ sealed class GcsServer : MockServer, IObjectServer
     /// <summary>The error code for deleting or replacing an object, or <c>null</c> to allow it.</summary>
     public string? Lock { get; set; }
 
+    /// <summary>The name of an object, within the location, to which access is denied.</summary>
+    public string? Forbidden { get; set; }
+
     /// <summary>The number of upcoming uploads in which a bit is flipped.</summary>
     public int UploadsToCorrupt { get; set; }
 
@@ -77,6 +80,7 @@ sealed class GcsServer : MockServer, IObjectServer
             [_, "storage", $"v1/b/{Bucket}"] => Settings,
             [_, "storage", _] => JsonError(404, "notFound"),
             _ when !isAuthenticated => XmlError(401, "AuthenticationRequired"),
+            [_, Bucket, var name] when name == $"orders/{Forbidden}" => XmlError(403, "AccessDenied"),
             [_, Bucket, var name] when request.Method == "PUT" => Put(name, request.Headers, body),
             [_, Bucket, var name] when request.Method == "GET" => Get(name, request),
             [_, Bucket, var name] when request.Method == "DELETE" => Delete(name),

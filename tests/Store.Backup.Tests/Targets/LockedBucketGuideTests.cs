@@ -24,6 +24,10 @@ public sealed partial class LockedBucketGuideTests(LocalMinio minio) : IDisposab
     {
         var url = await minio.UrlAsync();
         (await RunAsync(CommandsOf("Create the bucket"))).Succeeded();
+        Assert.Matches(
+            "\"ExpiredObjectDeleteMarker\": ?true",
+            (await RunAsync("mc ilm rule export minio/store-backups")).Succeeded().Output
+        );
         (await RunAsync(CommandsOf("Grant the least permissions"))).Succeeded();
         await BackUpAsync(url);
 
