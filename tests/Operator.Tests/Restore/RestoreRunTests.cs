@@ -118,6 +118,7 @@ public sealed class RestoreRunTests
             World.Now
         );
         Assert.Equal(StoreRestoreStatus.Succeeded, run.Status.Phase);
+        Assert.Contains("the previous data is in backup set cafe", run.Status.Message, StringComparison.Ordinal);
         Assert.EndsWith(
             "run 'kubectl storecluster restore-cluster orders --backup-set cafe -n shop'",
             run.Status.Message,

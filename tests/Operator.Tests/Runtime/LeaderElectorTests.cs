@@ -74,8 +74,9 @@ public sealed class LeaderElectorTests
         var lease = server.Lease;
         server.Hanging = new(TaskCreationOptions.RunContinuationsAsynchronously);
         time.Advance(LeaderElector.RetryPeriod);
-        await server.Hanging.Task;
+        var request = await server.Hanging.Task;
         time.Advance(LeaderElector.RenewDeadline / 2);
+        Assert.True(request.IsCancellationRequested, "the elector gives up the request before the client's timeout");
         await Wait.UntilAsync(() => server.Lease != lease);
         Assert.True(guard.IsHeld);
         await stop.CancelAsync();
@@ -150,8 +151,8 @@ public sealed class LeaderElectorTests
         public bool Down { get; set; }
         public string? DownFor { get; set; }
 
-        /// <summary>If set, the next request completes this source and gets no response.</summary>
-        public TaskCompletionSource? Hanging { get; set; }
+        /// <summary>If set, the next request completes this source with its token and gets no response.</summary>
+        public TaskCompletionSource<CancellationToken>? Hanging { get; set; }
 
         public KubeApi ApiFor(string identity) =>
             new(new HttpClient(new Handler(this, identity)), new Uri("http://server/"), credentials: null);
@@ -186,7 +187,7 @@ public sealed class LeaderElectorTests
             {
                 if (server.Down || server.DownFor == identity)
                     throw new HttpRequestException("connection refused");
-                if (server.Hanging?.TrySetResult() == true)
+                if (server.Hanging?.TrySetResult(cancellationToken) == true)
                     await Task.Delay(Timeout.Infinite, cancellationToken);
                 return server.Respond(
                     request.Method,
