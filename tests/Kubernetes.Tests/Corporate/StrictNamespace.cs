@@ -80,7 +80,7 @@ static class StrictNamespace
             """
         );
 
-    /// <summary>Admits a pod that needs the node's files and a direct connection.</summary>
+    /// <summary>Removes the security standard and the proxy variables for the pods that follow.</summary>
     public static Task RelaxAsync(string name) => Kubectl.RunAsync("label", "namespace", name, $"{PolicyLabel}-");
 
     /// <summary>NO_PROXY has the usual entries, which do not cover names that end in .svc.</summary>

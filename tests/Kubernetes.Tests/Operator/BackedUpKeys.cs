@@ -41,6 +41,21 @@ static class BackedUpKeys
         );
     }
 
+    /// <summary>Waits until the location that a status field describes has the writes so far.</summary>
+    public static Task UntilCoveredAsync(string field, string cluster, string @namespace)
+    {
+        var now = DateTimeOffset.UtcNow;
+        return StoreClusterFixture.UntilAsync(
+            $"{field} to cover {now:u}",
+            status =>
+                status.TryGetProperty(field, out var location)
+                && location.TryGetProperty("recoverableUntil", out var covered)
+                && covered.GetDateTimeOffset() > now,
+            cluster,
+            @namespace
+        );
+    }
+
     static async Task<long> RecoverableRevisionAsync(string cluster) =>
         JsonElement
             .Parse(

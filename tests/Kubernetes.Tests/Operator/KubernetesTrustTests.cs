@@ -5,7 +5,8 @@ namespace Kubernetes.Tests;
 
 /// <summary>
 /// Replaces the CA of user-provided certificates on real pods, while clients write. The Secrets are renewed one by one,
-/// and each contains only its own CA, as they do after cert-manager has given its CA a new key.
+/// and each contains only its own CA, as they do after cert-manager has given its CA a new key. A storage limit gives the
+/// backup agents their own pods, which must follow the rotation too.
 /// </summary>
 [Collection<KubernetesInstallation>]
 [Soak(Shard.KubernetesOperator)]
@@ -19,6 +20,8 @@ public sealed class KubernetesTrustTests(ITestOutputHelper output)
     [Fact]
     public async Task The_CA_gets_a_new_key_and_a_member_restarts_while_clients_keep_writing()
     {
+        await using var bucket = await ObjectServer.StartAsync();
+        await ObjectServer.CreateSecretAsync(Name, "testsecret");
         using var first = new TestCA("first root");
         using var next = new TestCA("next root");
         await Certificates.ProvideAsync(Certificates.Peers, first);
@@ -31,16 +34,23 @@ public sealed class KubernetesTrustTests(ITestOutputHelper output)
             spec:
               storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete} }
               tls: {{Certificates.Spec}}
+              backup:
+                target: {{bucket.Target(Name)}}
+                unencrypted: true
+                resources: {limits: {ephemeral-storage: 1Gi} }
             """
         );
         try
         {
             await UntilValidAsync(_ => true);
             await RetireAsync(first, next, oldKey: await AnnounceAsync(first, next));
+            Assert.NotNull(await Kubectl.FindPodAsync($"{Name}-1-backup-0"));
+            await BackedUpKeys.UntilCoveredAsync("backup", Name, "default");
         }
         finally
         {
             await Kubectl.RunAsync("delete", "storecluster", Name, "--timeout=60s");
+            await Kubectl.RunAsync("delete", "secret", Name);
             await Certificates.DeleteAsync();
         }
     }

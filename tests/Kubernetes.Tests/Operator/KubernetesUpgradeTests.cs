@@ -18,6 +18,8 @@ public sealed class KubernetesUpgradeTests(ITestOutputHelper output) : IAsyncLif
     {
         previous = await VersionImage.LoadAsync(Binaries.PreviousStore, "previous");
         next = await VersionImage.LoadAsync(Binaries.Store, "next");
+        // Members of version 0.1.0 would connect to each other through the proxy.
+        await StrictNamespace.RelaxAsync("default");
         await Kubectl.ApplyAsync(
             $$"""
             apiVersion: storecluster.io/v1beta1
@@ -31,8 +33,11 @@ public sealed class KubernetesUpgradeTests(ITestOutputHelper output) : IAsyncLif
         );
     }
 
-    public async ValueTask DisposeAsync() =>
+    public async ValueTask DisposeAsync()
+    {
         await Kubectl.RunAsync("delete", "storecluster", Cluster, "--ignore-not-found", "--timeout=60s");
+        await StrictNamespace.CreateAsync("default");
+    }
 
     [Fact]
     public async Task An_upgrade_is_rolled_back_repeated_and_finalized_and_the_previous_image_is_then_rejected()

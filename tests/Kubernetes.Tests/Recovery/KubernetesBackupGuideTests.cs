@@ -168,16 +168,10 @@ public sealed class KubernetesBackupGuideTests
             );
     }
 
-    /// <summary>Waits until the location that the status field describes has the writes so far.</summary>
     static async Task UntilCoveredAsync(GuideCluster cluster, string field)
     {
-        var now = DateTimeOffset.UtcNow;
-        await cluster.UntilAsync($"{field} to cover {now:u}", status =>
-            GuideCluster.IsHealthy(status)
-            && status.TryGetProperty(field, out var location)
-            && location.TryGetProperty("recoverableUntil", out var covered)
-            && covered.GetDateTimeOffset() > now
-        );
+        await BackedUpKeys.UntilCoveredAsync(field, "orders", cluster.Namespace);
+        await cluster.UntilHealthyAsync();
     }
 
     static async Task ManageBackupsAsync(GuideCluster cluster)
