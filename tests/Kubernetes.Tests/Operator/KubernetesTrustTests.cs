@@ -5,8 +5,8 @@ namespace Kubernetes.Tests;
 
 /// <summary>
 /// Replaces the CA of user-provided certificates on real pods, while clients write. The Secrets are renewed one by one,
-/// and each contains only its own CA, as they do after cert-manager has given its CA a new key. A storage limit gives the
-/// backup agents their own pods, which must follow the rotation too.
+/// and each contains only its own CA, as they do after cert-manager has given its CA a new key. A storage limit
+/// gives the backup agents their own pods, which must follow the rotation too.
 /// </summary>
 [Collection<KubernetesInstallation>]
 [Soak(Shard.KubernetesOperator)]
