@@ -66,6 +66,8 @@ public sealed class StandbyBackupTests : IDisposable
         await using var sites = await SiteGroup.StartAsync();
         var (site, _) = sites;
         var snapshot = await site.SaveSnapshotAsync();
+        // A restored site that reaches the other one forks, and so skips to a revision that depends on the time.
+        sites.Partition();
         List<CopyHeader> headers = [];
         for (var i = 0; i < 2; i++)
         {
