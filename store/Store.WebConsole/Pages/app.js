@@ -1,6 +1,7 @@
 import { html, render, useEffect, useState } from './libraries.js';
 import { DENIED, call, connectToProxy, logIn, logOut, onSessionExpired, userName } from './api.js';
 import { Access } from './access.js';
+import { currentAddress } from './address.js';
 import { Backups } from './backups.js';
 import { Changes } from './changes.js';
 import { showUnexpectedErrors } from './errors.js';
@@ -25,13 +26,6 @@ const pages = {
   tenants: ['Tenants', Tenants],
   access: ['Access', Access],
 };
-
-/** Parses a fragment that `link` has built. */
-function currentRoute() {
-  const [id, page, path, query] = /^#?(\w*)\/?([^?]*)(.*)$/s.exec(location.hash);
-  const parameters = Object.fromEntries(new URLSearchParams(query));
-  return { id, page: Object.hasOwn(pages, page) ? page : 'overview', path: unescape(path), parameters };
-}
 
 const Brand = () => html`<strong class="brand"><${Icon} name="logo" />StoreCluster</strong>`;
 
@@ -72,7 +66,8 @@ const Theme = () => html`
     <option value="dark">Dark theme</option>
   </select>`;
 
-function App({ proxy, firstUser, route: { id, page, path, parameters } }) {
+function App({ proxy, firstUser, visit, address: { page: requested, path, parameters } }) {
+  const page = Object.hasOwn(pages, requested) ? requested : 'overview';
   const [user, setUser] = useState(firstUser);
   const [expired, setExpired] = useState(null);
   useEffect(() => void (document.title = `${pages[page][0]} \u00b7 StoreCluster`), [page]);
@@ -95,7 +90,7 @@ function App({ proxy, firstUser, route: { id, page, path, parameters } }) {
         <${Theme} />
       </div>
     </header>
-    <main><${Page} key=${id} ...${{ path, parameters, user, proxy }} /></main>
+    <main><${Page} key=${visit} ...${{ path, parameters, user, proxy }} /></main>
     ${expired && html`
       <${Dialog} title="Your session has expired" onClose=${() => (setExpired(null), expired.reject())}>
         <${Login} onDone=${name => (setUser(name), setExpired(null), expired.resolve())} />
@@ -109,12 +104,15 @@ const proxy = await connectToProxy();
 // A test request reveals whether the user must log in, or whether the proxy has rejected the link.
 const error = await call('history/health').then(() => null, failure => failure);
 const firstUser = error?.needsLogin ? null : proxy?.user || userName();
+/** Counts the navigations by a link, Back or Forward. Each one mounts the page again. */
+let visit = 0;
 const show = () => render(
   error?.code === DENIED
     ? html`<${Entrance}><${Failure} error=${error} /><//>`
-    : html`<${App} ...${{ proxy, firstUser }} route=${currentRoute()} />`,
+    : html`<${App} ...${{ proxy, firstUser, visit }} address=${currentAddress()} />`,
   document.body,
 );
 // An effect would subscribe only after the first paint, and miss a navigation that comes before it.
-addEventListener('hashchange', () => (show(), scrollTo(0, 0)));
+addEventListener('hashchange', () => (visit++, show(), scrollTo(0, 0)));
+addEventListener('addresschange', show);
 show();

@@ -1,4 +1,5 @@
 import { html, useState } from './libraries.js';
+import { updateAddress } from './address.js';
 import { DENIED, StoreError, permittedRanges } from './api.js';
 import { describeRange, keyOfText, range } from './bytes.js';
 
@@ -37,5 +38,9 @@ export function useReadableRange(user, path, isKey = false) {
       <option value="-1" disabled>Select a range</option>
       ${own.map(({ title }, at) => html`<option value=${at}>${title}</option>`)}
     </select>`;
-  return { place, setPrefix: text => setPlace(below(keyOfText(text))), fallBackIfDenied, choice };
+  const setPrefix = text => {
+    setPlace(below(keyOfText(text)));
+    updateAddress({ path: keyOfText(text), only: '' });
+  };
+  return { place, setPrefix, fallBackIfDenied, choice };
 }
