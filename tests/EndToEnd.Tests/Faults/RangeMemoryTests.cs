@@ -32,7 +32,13 @@ public sealed class RangeMemoryTests(ITestOutputHelper output)
     [Fact]
     public async Task Twenty_concurrent_full_range_reads_use_bounded_memory()
     {
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
+        await using var cluster = await LoopbackCluster.StartAsync(
+            Product.Store,
+            1,
+            Token,
+            null,
+            "--memory-budget=2GiB"
+        );
         var member = cluster[0];
         await FillAsync(member);
         var request = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };

@@ -11,6 +11,7 @@ namespace EndToEnd.Tests;
 public sealed class WatchMemoryTests(ITestOutputHelper output)
 {
     const long Mebibyte = 1024 * 1024;
+    const string Budget = "--memory-budget=2GiB";
 
     [Fact]
     [Soak(Shard.Memory)]
@@ -20,7 +21,7 @@ public sealed class WatchMemoryTests(ITestOutputHelper output)
         const int WatchersPerStream = 1000;
         const int SmallBufferBytes = 4096;
         var cancellationToken = TestContext.Current.CancellationToken;
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken, null, Budget);
         // Warm up first, so that the measurement excludes the memory that is allocated once for code and pools.
         using (await OpenAsync(cluster[0], 200))
             await PutAsync(cluster[0], "idle", 200, valueBytes: 100);
@@ -41,7 +42,7 @@ public sealed class WatchMemoryTests(ITestOutputHelper output)
         const int Puts = 1500;
         const int ValueBytes = 100_000;
         var cancellationToken = TestContext.Current.CancellationToken;
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken, null, Budget);
         await PutAsync(cluster[0], "unwatched", Puts, ValueBytes);
         var before = await LiveHeapBytesAsync(cluster[0], cancellationToken);
         using var watch = await OpenAsync(cluster[0], 1, "slow");

@@ -28,12 +28,19 @@ sealed class GreedyClient : IDisposable
     )
     {
         (this.outcomes, this.cancellationToken) = (outcomes, cancellationToken);
+        channel = Connect(member, source);
+        invoker = channel.CreateCallInvoker();
+    }
+
+    /// <summary>Opens a channel from an address, by which the member tells its clients apart.</summary>
+    public static GrpcChannel Connect(MemberProcess member, IPAddress source)
+    {
         var handler = new SocketsHttpHandler
         {
             EnableMultipleHttp2Connections = true,
             ConnectCallback = (context, token) => ConnectAsync(source, context.DnsEndPoint, token),
         };
-        channel = GrpcChannel.ForAddress(
+        return GrpcChannel.ForAddress(
             member.ClientUrl,
             new()
             {
@@ -42,7 +49,6 @@ sealed class GreedyClient : IDisposable
                 MaxReceiveMessageSize = null,
             }
         );
-        invoker = channel.CreateCallInvoker();
     }
 
     /// <summary>Keeps the given number of calls in flight. Each call receives the next sequence number.</summary>
@@ -137,7 +143,7 @@ sealed class GreedyClient : IDisposable
         context.Complete();
     }
 
-    static async ValueTask<Stream> ConnectAsync(IPAddress source, EndPoint target, CancellationToken token)
+    public static async ValueTask<Stream> ConnectAsync(IPAddress source, EndPoint target, CancellationToken token)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try

@@ -55,7 +55,7 @@ public sealed class MemoryLimitTests
     public Task Keys_that_exceed_the_memory_budget_are_rejected_until_other_keys_are_deleted() =>
         SurviveAsync([], async (kv, _) =>
         {
-            static PutRequest Put(int n) => new() { Key = ByteString.CopyFromUtf8($"{n}".PadRight(500_000, 'k')) };
+            static PutRequest Put(int n) => new() { Key = StateLimit.RandomKey("", n, 500_000) };
             var error = await Assert.ThrowsAsync<RpcException>(async () =>
             {
                 for (var n = 0; n < 1_000; n++)
@@ -74,9 +74,8 @@ public sealed class MemoryLimitTests
     [Fact]
     public async Task A_limit_below_the_minimum_is_rejected_at_startup()
     {
-        using var cgroup = new MemoryCgroup(128);
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
-        cgroup.AddMember(cluster[0]);
+        cluster.LimitMemory(128);
         cluster[0].Start();
         await cluster[0].WaitForExitAsync(TimeSpan.FromSeconds(30));
         Assert.Equal((int)ExitCode.InvalidConfiguration, cluster[0].ExitCode);
@@ -89,7 +88,6 @@ public sealed class MemoryLimitTests
     /// </summary>
     static async Task SurviveAsync(string[] flags, Func<KV.KVClient, MemberProcess, Task> load)
     {
-        using var cgroup = new MemoryCgroup(256);
         await using var cluster = LoopbackCluster.Create(
             Product.Store,
             1,
@@ -97,14 +95,14 @@ public sealed class MemoryLimitTests
             ["--unsafe-no-fsync", .. flags]
         );
         var member = cluster[0];
-        cgroup.AddMember(member);
+        cluster.LimitMemory(256);
         member.Start();
         await member.WaitUntilReadyAsync(Token);
         await load(new(member.Channel), member);
         member.Kill();
         member.Start();
         await member.WaitUntilReadyAsync(Token);
-        Assert.Equal(0, cgroup.OomKills);
+        Assert.Equal(0, member.OomKills);
     }
 
     static ParallelOptions Concurrently(int calls) =>

@@ -42,21 +42,15 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
     [Fact]
     public async Task No_member_is_OOM_killed_and_a_well_behaved_client_is_still_served()
     {
-        using MemoryCgroup first = new(256),
-            second = new(256),
-            third = new(256);
-        MemoryCgroup[] cgroups = [first, second, third];
         await using var cluster = LoopbackCluster.Create(
             Product.Store,
             3,
             directory: null,
             "--quota-backend-bytes=1000000000"
         );
-        foreach (var (cgroup, member) in cgroups.Zip(cluster.Members))
-        {
-            cgroup.AddMember(member);
+        cluster.LimitMemory(256);
+        foreach (var member in cluster.Members)
             member.Start();
-        }
         await cluster.WaitUntilReadyAsync(Token);
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Token);
@@ -64,17 +58,12 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
         clock.Start();
         var goodClient = GoodClientAsync(cluster, end.Token);
         var load = Enumerable.Range(0, GreedyClients).Select(n => GreedyClientAsync(cluster, n, end.Token));
-        await Task.WhenAll([
-            goodClient,
-            ObserveAsync(cluster, cgroups, end),
-            InjectLagAsync(cluster, end.Token),
-            .. load,
-        ]);
+        await Task.WhenAll([goodClient, ObserveAsync(cluster, end), InjectLagAsync(cluster, end.Token), .. load]);
 
         foreach (var (outcome, count) in outcomes.OrderByDescending(each => each.Value))
             output.WriteLine($"{count, 9} {outcome}");
         var diagnostics = $"{string.Join('\n', events.TakeLast(16))}\n{cluster.Logs()}";
-        Assert.True(cgroups.Sum(cgroup => cgroup.OomKills) == 0, $"A member was OOM-killed. {diagnostics}");
+        Assert.True(cluster.Members.Sum(member => member.OomKills) == 0, $"A member was OOM-killed. {diagnostics}");
         Assert.True(cluster.Members.All(member => member.IsRunning), $"A member exited. {diagnostics}");
         var exhausted = cluster
             .Members.SelectMany(member => member.Log().Split('\n'))
@@ -191,11 +180,11 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
     }
 
     /// <summary>Records the peak memory use, and stops the run early if a member dies.</summary>
-    async Task ObserveAsync(LoopbackCluster cluster, MemoryCgroup[] cgroups, CancellationTokenSource end)
+    async Task ObserveAsync(LoopbackCluster cluster, CancellationTokenSource end)
     {
         var peak = 0L;
         while (await SleepAsync(TimeSpan.FromMilliseconds(100), end.Token) && AreAllRunning())
-            peak = Math.Max(peak, cgroups.Max(cgroup => cgroup.AnonymousBytes));
+            peak = Math.Max(peak, cluster.Members.Max(member => member.Cgroup!.AnonymousBytes));
         output.WriteLine($"Anonymous memory peaked at {peak >> 20} MiB in {clock.Elapsed.TotalSeconds:0} s.");
         await end.CancelAsync();
 

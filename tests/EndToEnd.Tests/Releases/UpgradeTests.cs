@@ -164,6 +164,59 @@ public sealed class UpgradeTests
         Assert.Equal(NewLevel, await RestoredLevelAsync(await SaveAsync(etcd, "etcd.db"), Binaries.Store));
     }
 
+    [Fact]
+    public async Task A_full_member_serves_with_the_same_memory_and_accepts_more_keys_after_the_finalization()
+    {
+        await using var cluster = await StartSmallAsync(size: 1);
+        var (member, keys) = (cluster[0], new PodKeys());
+        await keys.FillAsync(member);
+
+        await InstallAsync(Binaries.Store, member);
+
+        await keys.AssertServedAsync(member);
+        Assert.False(await keys.TryAddAsync(member));
+        await UntilAsync(member, status => status.AvailableLevel == NewLevel);
+        (await RunAsync(member, "upgrade finalize --yes")).Succeeded();
+        await Wait.UntilAsync(() => keys.TryAddAsync(member), TimeSpan.FromSeconds(30));
+        for (var target = 3 * keys.Count; keys.Count < target; )
+            Assert.True(await keys.TryAddAsync(member), $"The member is full with {keys.Count} keys.");
+        member.Kill();
+        await InstallAsync(Binaries.Store, member);
+        await keys.AssertServedAsync(member);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_cluster_that_is_filled_before_the_finalization_rolls_back_with_the_same_memory(int upgrades)
+    {
+        await using var cluster = await StartSmallAsync(size: 3);
+        MemberProcess[] upgraded = [.. cluster.Members.Take(upgrades)];
+        await InstallAsync(Binaries.Store, upgraded);
+        var keys = new PodKeys();
+        foreach (var member in upgraded)
+            await keys.FillAsync(member);
+
+        // One member replays its log, and the others load the index that they saved.
+        upgraded[0].Kill();
+        await InstallAsync(Binaries.PreviousStore, upgraded);
+
+        foreach (var member in cluster.Members)
+        {
+            await keys.AssertServedAsync(member);
+            Assert.InRange(await StateLimit.UsedBytesAsync(member), 1, await StateLimit.BytesAsync(member));
+        }
+    }
+
+    /// <summary>Starts the previous version in cgroups with the smallest budget.</summary>
+    static async Task<LoopbackCluster> StartSmallAsync(int size)
+    {
+        var cluster = LoopbackCluster.Create(Product.Store, size);
+        cluster.LimitMemory(256);
+        await InstallTogetherAsync(Binaries.PreviousStore, [.. cluster.Members]);
+        return cluster;
+    }
+
     static async Task<LoopbackCluster> StartAsync(string program, int size, params string[] flags)
     {
         var cluster = LoopbackCluster.Create(Product.Store, size, directory: null, flags);

@@ -14,8 +14,8 @@ namespace Store.Server.Tests;
 [Tier2]
 public sealed class MemoryAttackTests
 {
-    /// <summary>The managed heap limit, which is smaller than the stored data.</summary>
-    const string HeapLimit = "0x10000000";
+    /// <summary>The memory limit, which is smaller than the stored data.</summary>
+    const int LimitMebibytes = 256;
     const int Values = 320;
     const int ValueBytes = 1_000_000;
 
@@ -27,24 +27,16 @@ public sealed class MemoryAttackTests
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
         var member = cluster[0];
-        member.Program = CreateHeapLimitScript(member);
+        member.MemoryLimitMebibytes = LimitMebibytes;
         member.Start();
         await member.WaitUntilReadyAsync(Token);
         var kv = new KV.KVClient(member.Channel);
         await FillAsync(kv);
 
-        var delete = AllKeysRequest<DeleteRangeRequest>();
-        delete.PrevKv = true;
-        var rejection = await Assert.ThrowsAsync<RpcException>(async () =>
-            await kv.DeleteRangeAsync(delete, cancellationToken: Token)
-        );
-        Assert.Equal(StatusCode.ResourceExhausted, rejection.StatusCode);
-        Assert.Contains("prev_kv", rejection.Status.Detail, StringComparison.Ordinal);
-
         var txn = new TxnRequest();
         for (var i = 0; i < 10; i++)
             txn.Success.Add(new RequestOp { RequestRange = AllKeysRequest<RangeRequest>() });
-        rejection = await Assert.ThrowsAsync<RpcException>(async () =>
+        var rejection = await Assert.ThrowsAsync<RpcException>(async () =>
             await kv.TxnAsync(txn, cancellationToken: Token)
         );
         Assert.Equal(StatusCode.ResourceExhausted, rejection.StatusCode);
@@ -59,8 +51,9 @@ public sealed class MemoryAttackTests
         (sorted.SortTarget, sorted.SortOrder) = (SortTarget.Mod, SortOrder.Descend);
         Assert.Equal(Values, (await kv.RangeAsync(sorted, cancellationToken: Token)).Kvs.Count);
 
-        delete.PrevKv = false;
-        Assert.Equal(Values, (await kv.DeleteRangeAsync(delete, cancellationToken: Token)).Deleted);
+        var delete = AllKeysRequest<DeleteRangeRequest>();
+        delete.PrevKv = true;
+        Assert.Equal(Values, (await kv.DeleteRangeAsync(delete, cancellationToken: Token)).PrevKvs.Count);
         Assert.Equal(0, await member.StopAsync());
         member.Start();
         await member.WaitUntilReadyAsync(Token);
@@ -122,13 +115,5 @@ public sealed class MemoryAttackTests
         foreach (var name in new[] { "key", "range_end" })
             request.Descriptor.FindFieldByName(name).Accessor.SetValue(request, ByteString.CopyFrom(0));
         return request;
-    }
-
-    static string CreateHeapLimitScript(MemberProcess member)
-    {
-        var script = Path.Combine(member.DirectoryPath, "store-with-little-memory");
-        File.WriteAllText(script, $"#!/bin/sh\nDOTNET_GCHeapHardLimit={HeapLimit} exec {member.Program} \"$@\"\n");
-        File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        return script;
     }
 }

@@ -15,9 +15,6 @@ public sealed class FullKubernetesTests
 {
     const string ConfigMaps = "api/v1/namespaces/default/configmaps";
 
-    /// <summary>Makes each object as expensive as a thousand ordinary ones.</summary>
-    static readonly string Prefix = "/registry".PadRight(24_000, 'x');
-
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -35,9 +32,10 @@ public sealed class FullKubernetesTests
             status => status == HttpStatusCode.Created,
             isTransient: failure => failure is HttpRequestException
         );
-        for (var number = 0; await StateBytesAsync(store) < 20 << 20; number++)
-        for (var part = 0; part < 20; part++)
-            Assert.Equal(HttpStatusCode.Created, await CreateAsync(api, $"filler-{number}-{part}"));
+        Assert.Equal(HttpStatusCode.Created, await CreateAsync(api, "ordinary"));
+        // The names of objects are too short to fill the state quickly.
+        var kv = new KV.KVClient(store.Channel);
+        await LongKeys.WriteAsync(kv, amount: 1.3);
 
         await store.StopAsync();
         store.Start(LongKeys.SmallBudget);
@@ -53,17 +51,16 @@ public sealed class FullKubernetesTests
         Assert.Equal(HttpStatusCode.OK, await SendAsync(api, HttpMethod.Patch, $"{ConfigMaps}/held", RemoveFinalizers));
         Assert.Equal(HttpStatusCode.NotFound, await SendAsync(api, HttpMethod.Get, $"{ConfigMaps}/held"));
         Assert.Equal(HttpStatusCode.OK, await SendAsync(api, HttpMethod.Delete, ConfigMaps));
+        await kv.DeleteRangeAsync(Operations.DeletePrefix("long").RequestDeleteRange, cancellationToken: Token);
 
         await Wait.ForAsync(() => CreateAsync(api, "recovered"), status => status == HttpStatusCode.Created);
         Assert.Equal(0, await store.MetricAsync("storecluster_memory_state_full"));
     }
 
-    static Task<double> StateBytesAsync(MemberProcess store) => store.MetricAsync("storecluster_memory_state_bytes");
-
     /// <summary>The API server rewrites this key with a new lease every ten seconds.</summary>
     static async Task<long> MasterLeaseRevisionAsync(MemberProcess store)
     {
-        var range = Operations.Prefix($"{Prefix}/masterleases/");
+        var range = Operations.Prefix("/registry/masterleases/");
         var found = await new KV.KVClient(store.Channel).RangeAsync(range, cancellationToken: Token);
         return found.Kvs.FirstOrDefault()?.ModRevision ?? 0;
     }
@@ -104,7 +101,6 @@ public sealed class FullKubernetesTests
         string[] flags =
         [
             $"--etcd-servers={store.ClientUrl}",
-            $"--etcd-prefix={Prefix}",
             "--etcd-compaction-interval=1s",
             "--bind-address=127.0.0.1",
             // The address is only stored. The API server rejects a loopback address here.

@@ -20,7 +20,10 @@ public sealed class MemoryAfterBurstTests
     [Soak(Shard.Memory)]
     public async Task A_member_with_light_traffic_returns_the_memory_of_a_burst_and_keeps_its_history()
     {
-        await using var store = await MemberProcess.StartSingleAsync("--snapshot-catchup-entries=10");
+        await using var store = await MemberProcess.StartSingleAsync(
+            "--snapshot-catchup-entries=10",
+            LongKeys.LargeBudget
+        );
         using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var kv = new KV.KVClient(channel);
         var (key, value) = (ByteString.CopyFromUtf8("key"), ByteString.CopyFrom(new byte[ValueBytes]));

@@ -19,7 +19,7 @@ public sealed class SmallBudgetTests
     public async Task A_restart_with_too_small_a_budget_names_one_that_works(bool wasKilled)
     {
         await using var cluster = await StartAsync(LargeBudget);
-        await WriteAsync(Kv(cluster[0]), AboveCeiling);
+        await WriteAsync(Kv(cluster[0]), await AboveCeilingAsync());
         if (wasKilled)
             cluster[0].Kill();
         else
@@ -38,7 +38,7 @@ public sealed class SmallBudgetTests
     {
         await using var cluster = await StartAsync([LargeBudget, LargeBudget, LargeBudget], flags);
         await cluster[2].StopAsync();
-        await WriteAsync(Kv(cluster[0]), AboveCeiling);
+        await WriteAsync(Kv(cluster[0]), await AboveCeilingAsync());
         // A member that has stopped has flushed its state, so it need not keep its log.
         foreach (var member in cluster.Members.Take(2))
         {

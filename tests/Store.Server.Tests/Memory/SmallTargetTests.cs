@@ -23,7 +23,7 @@ public sealed class SmallTargetTests
         string[] migrate = ["migrate", "--promote", $"--from={etcd[0].ClientUrl}", .. FlagsOf(store[0])];
 
         var budget = await RequireRejectedAsync(migrate);
-        await WriteAsync(new(etcd[0].Channel), "after", count: 1, keyBytes: 0);
+        Assert.True(await HasRoomAsync(new(etcd[0].Channel)));
 
         await RequireWritableAsync(store[0], migrate, budget);
     }
@@ -58,7 +58,8 @@ public sealed class SmallTargetTests
         shadow.Cluster[2].Start(SmallBudget);
         await shadow.StartAsync(LargeBudget);
         var etcd = new KV.KVClient(shadow.Etcd[0].Channel);
-        await WriteAsync(etcd, mebibytes: 11);
+        // New keys are rejected from 7/8 of the limit.
+        await WriteAsync(etcd, amount: 0.93);
         var delete = Operations.DeletePrefix("long").RequestDeleteRange;
         await etcd.DeleteRangeAsync(delete, cancellationToken: Token);
         await shadow.UntilCurrentAsync();
@@ -104,12 +105,8 @@ public sealed class SmallTargetTests
         Assert.Equal("value", await shop.GetAsync("precious"));
     }
 
-    /// <summary>Writes keys that take 7 MiB, which is within the state limit but more than a tenant gets.</summary>
-    static async Task ExceedSmallAllowanceAsync(KV.KVClient kv)
-    {
-        for (var part = 0; part < 60; part++)
-            await WriteAsync(kv, $"{part}/", count: 120, keyBytes: 1_000);
-    }
+    /// <summary>Writes keys that are within the state limit, but above the half of it that a tenant gets.</summary>
+    static Task ExceedSmallAllowanceAsync(KV.KVClient kv) => WriteAsync(kv, amount: 0.6, TenantKeyBytes);
 
     static string SaveSnapshot(MemberProcess member)
     {

@@ -1,5 +1,3 @@
-using Google.Protobuf;
-using Grpc.Core;
 using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
@@ -7,15 +5,13 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>
-/// Tests the memory limit of the state. The tests write and delete long keys, so that the history reaches the 12 MiB
-/// limit within a few requests.
+/// Tests the memory limit of the state. The tests write and delete long keys, so that the history reaches the limit
+/// within a few requests.
 /// </summary>
 [Tier2]
 public sealed class StateMemoryTests
 {
     const string Budget = "--memory-budget=256MiB";
-    const int KeyBytes = 32 << 10,
-        KeysToFillMemory = 200;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -24,12 +20,10 @@ public sealed class StateMemoryTests
     {
         await using var store = await MemberProcess.StartSingleAsync(Budget, "--auto-compaction-retention=1h");
         using var channel = GrpcChannel.ForAddress(store.ClientUrl);
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        deadline.CancelAfter(TimeSpan.FromMinutes(1));
         // These long keys fill the memory thousands of times faster than ordinary revisions, so a write may be rejected
         // and need a retry.
-        for (var key = 0; key < 2 * KeysToFillMemory; key++)
-            await Wait.UntilAsync(() => TryChurnAsync(new(channel), key));
+        foreach (var keys in await LongKeys.TransactionsAsync(amount: 2))
+            await Wait.UntilAsync(() => TryChurnAsync(new(channel), keys));
         await store.StopAsync();
         Assert.Single(store.Log().Split('\n'), line =>
             line.Contains("removing history early", StringComparison.Ordinal)
@@ -43,25 +37,19 @@ public sealed class StateMemoryTests
         using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var maintenance = new Maintenance.MaintenanceClient(channel);
         Assert.False((await maintenance.StatusAsync(new(), cancellationToken: Token)).IsMemoryFull);
-        for (var key = 0; await TryChurnAsync(new(channel), key); key++)
-            Assert.InRange(key, 0, KeysToFillMemory);
+        foreach (var keys in await LongKeys.TransactionsAsync(LongKeys.AboveLimit))
+            if (!await TryChurnAsync(new(channel), keys))
+                break;
         var status = await maintenance.StatusAsync(new(), cancellationToken: Token);
         Assert.True(status.IsMemoryFull);
         Assert.Contains("memory budget", Assert.Single(status.Errors), StringComparison.Ordinal);
     }
 
-    static async Task<bool> TryChurnAsync(KV.KVClient kv, int number)
+    static async Task<bool> TryChurnAsync(KV.KVClient kv, TxnRequest keys)
     {
-        var key = ByteString.CopyFromUtf8($"key{number}".PadRight(KeyBytes));
-        try
-        {
-            await kv.PutAsync(new() { Key = key }, cancellationToken: Token);
-        }
-        catch (RpcException rejected) when (rejected.StatusCode == StatusCode.ResourceExhausted)
-        {
+        if (!await StateLimit.AdmitsAsync(kv.TxnAsync(keys, cancellationToken: Token).ResponseAsync))
             return false;
-        }
-        await kv.DeleteRangeAsync(new() { Key = key }, cancellationToken: Token);
+        await kv.DeleteRangeAsync(Operations.DeletePrefix("long").RequestDeleteRange, cancellationToken: Token);
         return true;
     }
 }

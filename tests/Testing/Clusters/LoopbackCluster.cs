@@ -8,6 +8,7 @@ public sealed class LoopbackCluster : IAsyncDisposable
 {
     readonly List<MemberProcess> members = [];
     readonly IReadOnlyList<string> extraFlags;
+    int? memoryLimitMebibytes;
 
     LoopbackCluster(
         Product product,
@@ -127,6 +128,13 @@ public sealed class LoopbackCluster : IAsyncDisposable
         return member;
     }
 
+    /// <summary>Runs each member, including those that join later, in its own cgroup from its next start.</summary>
+    public void LimitMemory(int mebibytes)
+    {
+        memoryLimitMebibytes = mebibytes;
+        members.ForEach(member => member.MemoryLimitMebibytes = mebibytes);
+    }
+
     public async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
     {
         foreach (var member in members)
@@ -202,6 +210,9 @@ public sealed class LoopbackCluster : IAsyncDisposable
             .. Certificates?.MemberFlags ?? [],
             .. extraFlags,
         ];
-        return new MemberProcess(Product, name, directory, clientPort, peerPort, flags, Certificates);
+        return new MemberProcess(Product, name, directory, clientPort, peerPort, flags, Certificates)
+        {
+            MemoryLimitMebibytes = memoryLimitMebibytes,
+        };
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
@@ -10,7 +11,7 @@ namespace Testing;
 /// Runs one member as a separate process that can be killed, paused, stopped and restarted with the same data directory
 /// and ports. The output of all its runs is also written to a log file next to the data directory.
 /// </summary>
-public sealed class MemberProcess : IAsyncDisposable
+public sealed partial class MemberProcess : IAsyncDisposable
 {
     static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
 
@@ -18,6 +19,7 @@ public sealed class MemberProcess : IAsyncDisposable
     readonly ClusterCertificates? certificates;
     readonly Lock logGate = new();
     readonly List<LoggedProcess> runs = [];
+    readonly List<MemoryCgroup> cgroups = [];
     GrpcChannel? channel;
 
     public MemberProcess(
@@ -50,6 +52,18 @@ public sealed class MemberProcess : IAsyncDisposable
 
     /// <summary>The variables to add to the environment the next time the member starts.</summary>
     public Dictionary<string, string> Environment { get; } = [];
+
+    /// <summary>
+    /// The limit of the cgroup in which the member runs the next time it starts. In the shards that test memory, the
+    /// default is the member's --memory-budget.
+    /// </summary>
+    public int? MemoryLimitMebibytes { get; set; }
+
+    /// <summary>The cgroup in which the member last ran, if any.</summary>
+    public MemoryCgroup? Cgroup => cgroups.LastOrDefault();
+
+    /// <summary>The number of times that the kernel has killed the member for exceeding its memory limit.</summary>
+    public long OomKills => cgroups.Sum(cgroup => cgroup.OomKills);
 
     /// <summary>The directory that contains <c>data</c> (the data directory) and <c>log</c>.</summary>
     public string DirectoryPath { get; }
@@ -132,7 +146,11 @@ public sealed class MemberProcess : IAsyncDisposable
     /// <param name="extraFlags">Additional flags for this start only.</param>
     public void Start(params IReadOnlyList<string> extraFlags)
     {
-        var start = new ProcessStartInfo(Program, [.. arguments, .. extraFlags]);
+        string[] flags = [.. arguments, .. extraFlags];
+        var limit = MemoryLimitMebibytes ?? (Selection.Current.EnforcesBudgets ? BudgetMebibytes(flags) : null);
+        if (limit is { } mebibytes && Cgroup?.Mebibytes != mebibytes)
+            cgroups.Add(new(mebibytes));
+        var start = limit is null ? new ProcessStartInfo(Program, flags) : Cgroup!.Command(Program, flags);
         foreach (var (name, value) in Environment)
             start.Environment[name] = value;
         runs.Add(new($"{Product} member {Name}", start, AppendLog));
@@ -247,10 +265,20 @@ public sealed class MemberProcess : IAsyncDisposable
     {
         channel?.Dispose();
         runs.ForEach(run => run.Dispose());
+        cgroups.ForEach(cgroup => cgroup.Dispose());
         if (OwnsDirectory)
             Directory.Delete(DirectoryPath, recursive: true);
         return ValueTask.CompletedTask;
     }
+
+    static int? BudgetMebibytes(string[] flags) =>
+        flags.Select(flag => BudgetFlag().Match(flag)).LastOrDefault(match => match.Success) is { } budget
+            ? int.Parse(budget.Groups["size"].Value, CultureInfo.InvariantCulture)
+                * (budget.Groups["unit"].Value == "GiB" ? 1024 : 1)
+            : null;
+
+    [GeneratedRegex(@"^--memory-budget=(?<size>\d+)(?<unit>[MG]iB)$", RegexOptions.None, 10_000)]
+    private static partial Regex BudgetFlag();
 
     static MemberProcess CreateSingle(string[] flags)
     {

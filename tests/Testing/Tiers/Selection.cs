@@ -18,6 +18,10 @@ public sealed record Selection(int Tier, Shard? Shard = null)
     public static IReadOnlyList<Selection> Shards { get; } =
     [.. Enum.GetValues<Shard>().Select(shard => new Selection(3, shard))];
 
+    /// <summary>Whether each member with a --memory-budget runs in a cgroup with that limit.</summary>
+    public bool EnforcesBudgets =>
+        Shard is Testing.Shard.Memory or Testing.Shard.HostileTenants or Testing.Shard.ManyHostileTenants;
+
     /// <summary>Parses a tier's number or a shard's name.</summary>
     /// <exception cref="FormatException">The text is neither.</exception>
     public static Selection Parse(string text) =>

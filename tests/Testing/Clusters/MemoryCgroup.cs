@@ -1,14 +1,13 @@
+using System.Diagnostics;
 using System.Globalization;
-using System.Runtime.Versioning;
 
-namespace EndToEnd.Tests;
+namespace Testing;
 
 /// <summary>
 /// A memory cgroup (v1 or v2) that limits the memory of one member, as a container would. Dispose of the cgroup after
 /// the member has stopped.
 /// </summary>
-[UnsupportedOSPlatform("windows")]
-sealed class MemoryCgroup : IDisposable
+public sealed class MemoryCgroup : IDisposable
 {
     const string Root = "/sys/fs/cgroup";
 
@@ -16,9 +15,10 @@ sealed class MemoryCgroup : IDisposable
 
     readonly string path = Path.Combine(Parent(), $"store-test-{Guid.NewGuid():N}");
 
-    /// <summary>Creates the cgroup, or skips the test if cgroups cannot be created.</summary>
+    /// <exception cref="IOException">This process cannot create cgroups.</exception>
     public MemoryCgroup(int mebibytes)
     {
+        Mebibytes = mebibytes;
         var limit = (mebibytes * (1L << 20)).ToString(CultureInfo.InvariantCulture);
         try
         {
@@ -35,6 +35,8 @@ sealed class MemoryCgroup : IDisposable
             Write(swap, "0");
     }
 
+    public int Mebibytes { get; }
+
     /// <summary>The number of processes that the kernel's OOM killer has killed in this cgroup.</summary>
     public long OomKills => Read(IsVersion1 ? "memory.oom_control" : "memory.events", "oom_kill");
 
@@ -44,14 +46,23 @@ sealed class MemoryCgroup : IDisposable
     /// </summary>
     public long AnonymousBytes => Read("memory.stat", IsVersion1 ? "rss" : "anon");
 
-    /// <summary>Configures the member to join this cgroup every time it starts.</summary>
-    public void AddMember(MemberProcess member)
+    /// <summary>Returns whether this process can create memory cgroups.</summary>
+    public static bool CanCreate()
     {
-        var script = Path.Combine(member.DirectoryPath, "store-in-cgroup");
-        File.WriteAllText(script, $"#!/bin/sh\necho $$ >'{path}/cgroup.procs' && exec '{member.Program}' \"$@\"\n");
-        File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        member.Program = script;
+        try
+        {
+            using var probe = new MemoryCgroup(1);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
     }
+
+    /// <summary>Returns a command that joins this cgroup and then becomes the program.</summary>
+    public ProcessStartInfo Command(string program, IEnumerable<string> arguments) =>
+        new("/bin/sh", ["-c", "echo $$ >\"$0\" && exec \"$@\"", $"{path}/cgroup.procs", program, .. arguments]);
 
     public void Dispose()
     {
