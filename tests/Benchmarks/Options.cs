@@ -39,6 +39,13 @@ sealed record Options
                                 they are complete.
           --shadow              With --nodes, measure only etcd, first alone and then with a shadow.
           --connections N       Open this many connections to one member at once.
+          --memory              Find how much of each workload etcd serves within each memory budget, and run that much
+                                on one member with that budget (about 4 minutes). As root, a cgroup enforces it.
+          --memory-parts A,B    Like --memory, but only these workloads: events, keys, pods, leases, watchers,
+                                connections.
+          --memory-scale F      With --memory, multiply the size at which each workload is capped (default: 1).
+          --budget N,M          With --memory, the budgets in MiB (default: 256,1024,4096). With --endurance, the one
+                                budget of each member, which a cgroup enforces. That requires root.
           --keys N,M            Fill three members with this many keys, then measure restarts and the replacement
                                 of a follower under load.
           --endurance MINUTES   With --keys, measure write stalls under a steady load with compaction instead. The
@@ -132,6 +139,7 @@ sealed record Options
             Keys.Count == 0
             && Nodes.Count == 0
             && Connections == 0
+            && MemoryWorkloads.Count == 0
             && Revisions == 0
             && LargeCommandKeys == 0
             && !Kubernetes
@@ -152,6 +160,13 @@ sealed record Options
     public bool Shadow { get; init; }
     public bool Restarts { get; init; }
     public bool Operations { get; init; }
+
+    /// <summary>The workloads of the memory benchmark, or none to skip it.</summary>
+    public IReadOnlyList<string> MemoryWorkloads { get; init; } = [];
+    public double MemoryScale { get; init; } = 1;
+
+    /// <summary>The memory budgets in MiB, or none for the benchmark's default.</summary>
+    public IReadOnlyList<int> Budgets { get; init; } = [];
 
     /// <summary>The key counts for the large dataset benchmark.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
@@ -217,6 +232,8 @@ sealed record Options
         }
         if (options.Endurance > TimeSpan.Zero && options.Keys.Count != 1)
             throw new FormatException("--endurance requires --keys with one number, such as --keys 10000000.");
+        if (options.Endurance > TimeSpan.Zero && options.Budgets.Count > 1)
+            throw new FormatException("--endurance takes one --budget, such as --budget 2048.");
         return options;
     }
 
@@ -248,6 +265,10 @@ sealed record Options
             {
                 BackupParts = BackupParts.Count > 0 ? BackupParts : Enum.GetValues<BackupPart>(),
             },
+            "--memory" => this with
+            {
+                MemoryWorkloads = MemoryWorkloads.Count > 0 ? MemoryWorkloads : MemoryBenchmark.Names,
+            },
             "--gpu-nodes" => this with { GpuNodes = true },
             "--operations" => this with { Operations = true },
             "--shadow" => this with { Shadow = true },
@@ -274,6 +295,24 @@ sealed record Options
             "--large-command-keys" => this with { LargeCommandKeys = int.Parse(value, CultureInfo.InvariantCulture) },
             "--nodes" => this with { Nodes = Numbers(value) },
             "--connections" => this with { Connections = Numbers(value)[0] },
+            "--memory-parts" => value.Split(',').Except(MemoryBenchmark.Names).Any()
+                ? throw new FormatException($"{name} must be any of {string.Join(", ", MemoryBenchmark.Names)}.")
+                : this with
+                {
+                    MemoryWorkloads = value.Split(','),
+                },
+            "--memory-scale" => double.Parse(value, CultureInfo.InvariantCulture) is >= 0.01 and <= 1_000 and var scale
+                ? this with
+                {
+                    MemoryScale = scale,
+                }
+                : throw new FormatException($"{name} must be from 0.01 to 1000."),
+            "--budget" => Numbers(value).Min() >= 256
+                ? this with
+                {
+                    Budgets = Numbers(value),
+                }
+                : throw new FormatException($"{name} must be at least 256."),
             "--minutes" => this with { NodesDuration = Seconds(value) * 60 },
             "--pods-per-node" => this with { PodsPerNode = int.Parse(value, CultureInfo.InvariantCulture) },
             "--keys" => this with { Keys = Numbers(value) },

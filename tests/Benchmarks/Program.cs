@@ -63,6 +63,8 @@ try
         );
     if (options.Connections > 0)
         Console.WriteLine(await ConnectionsBenchmark.RunAsync(options, stop.Token));
+    if (options.MemoryWorkloads.Count > 0)
+        Console.WriteLine(await new MemoryBenchmark(options).RunAsync(stop.Token));
     if (options.Revisions > 0)
         Console.WriteLine(await new PauseBenchmark(options).RunAsync(stop.Token));
     if (options.LargeCommandKeys > 0)

@@ -18,7 +18,7 @@ sealed class EnduranceBenchmark(Options options, int keys)
     /// <summary>The interval at which kube-apiserver compacts by default.</summary>
     static readonly TimeSpan MaxCompactionInterval = TimeSpan.FromMinutes(5);
 
-    readonly EnduranceResults results = new(keys);
+    readonly EnduranceResults results = new(keys, options.Budgets is [var budget] ? $"{budget:N0} MiB" : "none");
 
     public async Task<string> RunAsync(CancellationToken cancellationToken)
     {
@@ -26,6 +26,8 @@ sealed class EnduranceBenchmark(Options options, int keys)
         string[] flags = ["--quota-backend-bytes", "68719476736"];
         using var certificates = options.Plaintext ? null : new ClusterCertificates();
         await using var cluster = LoopbackCluster.Create(Product.Store, 1, directory, certificates, flags);
+        if (options.Budgets is [var budget])
+            cluster.LimitMemory(budget);
         var dataset = new ReusableDataset(directory, keys);
         await dataset.StartAsync(cluster, options.Members.Max(), cancellationToken);
         WorkloadBenchmark.Log($"{cluster.Members.Count} members with {keys:N0} keys are ready");

@@ -4,7 +4,7 @@ using System.Text;
 namespace Benchmarks;
 
 /// <summary>Collects the observations of an endurance run and renders them as Markdown.</summary>
-sealed class EnduranceResults(int keys)
+sealed class EnduranceResults(int keys, string memoryLimit)
 {
     const int MinListedStalls = 5;
     const int MaxListedStalls = 100;
@@ -27,6 +27,7 @@ sealed class EnduranceResults(int keys)
             $"""
 
             Members: {Members.Count}, with {keys:N0} keys, for {Measured.Duration.TotalMinutes:0.#} minutes.
+            Memory limit of each member: {memoryLimit}.
             Puts: {Describe(Puts!)}. Reads: {Describe(Reads!)}.
             Compactions: {Compactions}. Highest resident memory: {resident >> 20:N0} MiB. Cores in use: {cores:F2}.
             {GarbageCollection()}
@@ -56,7 +57,10 @@ sealed class EnduranceResults(int keys)
         var intervals = Members.SelectMany(member => member.Samples.Zip(member.Samples.Skip(1))).ToList();
         var collections = intervals.Sum(interval => interval.Second.FullCollectionsSince(interval.First));
         var longest = intervals.Max(interval => interval.Second.GcPauseMsSince(interval.First));
-        return $"Generation 2 collections: {collections:F0}. Most GC pause time in one second: {longest:F0} ms.";
+        // The metrics have only totals, which bound the longest collection of a second by their mean and their sum.
+        var mean = intervals.Max(interval => interval.Second.MeanGcPauseMsSince(interval.First));
+        return $"Generation 2 collections: {collections:F0}. Most GC pause time in one second: {longest:F0} ms."
+            + $"\nLongest pause for one collection: between {mean:F0} and {longest:F0} ms.";
     }
 
     string Row(Period stall) =>

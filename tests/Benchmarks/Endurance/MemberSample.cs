@@ -44,6 +44,9 @@ sealed class MemberSample
 
     public double GcPauseMsSince(MemberSample before) => Growth(before, GcPause, 0) * 1000;
 
+    public double MeanGcPauseMsSince(MemberSample before) =>
+        GcPauseMsSince(before) / Math.Max(1, Growth(before, Collections, 0));
+
     public double FullCollectionsSince(MemberSample before) => Growth(before, Collections, 2);
 
     double Growth(MemberSample before, string name, double label) =>
