@@ -6,7 +6,7 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Fills and releases every <see cref="MemoryClass"/> in random order on a member in a 256 MiB cgroup.</summary>
+/// <summary>Fills and releases every <see cref="MemoryClass"/> in random order, in a 256 MiB cgroup.</summary>
 [AlsoInSoak(Shard.Memory)]
 public sealed class MemoryClassTests(ITestOutputHelper output)
 {
@@ -83,7 +83,7 @@ public sealed class MemoryClassTests(ITestOutputHelper output)
         foreach (var each in classes)
             await each.ReleaseAsync();
         await member.Channel.EraseHistoryAsync((await member.StatusAsync(Token)).Header.Revision);
-        await Wait.ForAsync(() => StateLimit.UsedBytesAsync(member), used => used < limit / 16);
+        await Wait.ForAsync(() => UsedBytesAfterWriteAsync(member), used => used < limit / 16);
         Assert.DoesNotContain(nameof(OutOfMemoryException), member.Log(), StringComparison.Ordinal);
         output.WriteLine($"Resident memory peaked at {member.PeakResidentBytes() >> 20} MiB.");
 
@@ -103,6 +103,16 @@ public sealed class MemoryClassTests(ITestOutputHelper output)
             }
             Assert.True(member is { IsRunning: true, OomKills: 0 }, "The member has exited.");
         }
+    }
+
+    /// <summary>The metric of an idle member can be older than the last steps of a compaction.</summary>
+    static async Task<double> UsedBytesAfterWriteAsync(MemberProcess member)
+    {
+        await new KV.KVClient(member.Channel).PutAsync(
+            new() { Key = ByteString.CopyFromUtf8("b") },
+            cancellationToken: Token
+        );
+        return await StateLimit.UsedBytesAsync(member);
     }
 
     static IPAddress Source(byte number) => new([127, 0, 0, number]);
