@@ -100,6 +100,7 @@ public sealed class ConsoleListener : IAsyncDisposable
             ConsoleRoute.Info => RespondAsync(http, options.Info),
             ConsoleRoute.PlanRestore when options.ObjectUndo is { } undo => undo.PlanAsync(http),
             ConsoleRoute.ApplyRestore when options.ObjectUndo is { } undo => undo.ApplyAsync(http),
+            ConsoleRoute.CancelRestore when options.ObjectUndo is { } undo => undo.CancelAsync(http),
             ConsoleRoute.Metrics => options.Backend.MetricsAsync(http),
             ConsoleRoute.Rpc rpc => options.Backend.CallAsync(http, rpc),
             _ => throw Error(StatusCode.NotFound, "the console has no such path"),

@@ -20,6 +20,9 @@ public closed record ConsoleRoute
     /// <summary>A restore of Kubernetes objects.</summary>
     public sealed record ApplyRestore : ConsoleRoute;
 
+    /// <summary>The cancellation of a running restore of Kubernetes objects.</summary>
+    public sealed record CancelRestore : ConsoleRoute;
+
     /// <summary>The member's metrics.</summary>
     public sealed record Metrics : ConsoleRoute;
 

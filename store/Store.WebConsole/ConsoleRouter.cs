@@ -50,6 +50,7 @@ public sealed partial class ConsoleRouter(string command)
             "/local/info" => new ConsoleRoute.Info(),
             "/local/restore/plan" => new ConsoleRoute.PlanRestore(),
             "/local/restore/apply" => new ConsoleRoute.ApplyRestore(),
+            "/local/restore/cancel" => new ConsoleRoute.CancelRestore(),
             "/metrics" => new ConsoleRoute.Metrics(),
             _ when ConsoleMethods.ByPath.TryGetValue(path, out var rpc) => new ConsoleRoute.Rpc(path, rpc),
             _ => new ConsoleRoute.NotFound(),

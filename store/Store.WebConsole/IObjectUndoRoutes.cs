@@ -8,4 +8,6 @@ public interface IObjectUndoRoutes
     Task PlanAsync(HttpContext http);
 
     Task ApplyAsync(HttpContext http);
+
+    Task CancelAsync(HttpContext http);
 }

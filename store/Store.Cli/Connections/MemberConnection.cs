@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Google.Protobuf;
 using Grpc.Core;
 using Store.Client;
 using Store.Kubernetes.Undo;
@@ -12,11 +13,11 @@ namespace Store.Cli.Connections;
 /// <param name="parsed">The command line, which may have options for the etcd cluster of a shadow.</param>
 public sealed class MemberConnection(MemberClient member, ParseResult? parsed = null) : IObjectStorage, IDisposable
 {
-    readonly ShadowLink shadow = new(member, parsed);
+    ShadowLink shadow = new(member, parsed);
     bool isShadow;
     MemberConnection? etcd;
 
-    public MemberClient Member => member;
+    public MemberClient Member { get; private set; } = member;
 
     internal ParseResult? Parsed => parsed;
 
@@ -44,6 +45,9 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
         }
     }
 
+    /// <summary>Sends later calls to another member. The caller must dispose the former client.</summary>
+    internal void SwitchTo(MemberClient other) => (Member, shadow) = (other, new(other, parsed));
+
     public IAsyncEnumerable<ChangesResponse> ChangesAsync(ChangesRequest request) =>
         StreamAsync((history, headers) => history.Changes(request, headers));
 
@@ -57,7 +61,7 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
         StreamAsync((history, headers) => history.Content(request, headers));
 
     public IAsyncEnumerable<RestoreResponse> RevertAsync(RevertRequest request) =>
-        StreamAsync((history, headers) => history.Revert(request, headers));
+        OrThroughEtcdAsync(request, StreamAsync((history, headers) => history.Revert(request, headers)));
 
     /// <summary>
     /// Sends a restore request, and replaces the point in time in the request with the revision that the member
@@ -66,11 +70,77 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
     /// </summary>
     public async IAsyncEnumerable<RestoreResponse> RestoreAsync(RestoreRequest request)
     {
-        await foreach (var response in StreamAsync((history, headers) => history.Restore(request, headers)))
+        var responses = StreamAsync((history, headers) => history.Restore(request, headers));
+        await foreach (var response in OrThroughEtcdAsync(request, responses))
         {
             if (response.To is { } to)
                 request.To = new() { Revision = to.Revision };
             yield return response;
+        }
+    }
+
+    /// <summary>Yields the responses to a restore or revert. If a shadow rejects it, writes its plan to etcd.</summary>
+    public async IAsyncEnumerable<RestoreResponse> OrThroughEtcdAsync(
+        IMessage request,
+        IAsyncEnumerable<RestoreResponse> responses
+    )
+    {
+        await using var own = responses.GetAsyncEnumerator();
+        var hasNext = false;
+        var throughEtcd = AsyncEnumerable.Empty<RestoreResponse>();
+        try
+        {
+            hasNext = await own.MoveNextAsync();
+        }
+        catch (ClientException e)
+            when (e.Code == StatusCode.FailedPrecondition
+                && request is RestoreRequest { DryRun: false } or RevertRequest { DryRun: false }
+            )
+        {
+            if (!(isShadow = await shadow.IsAvailableAsync()))
+                throw;
+            throughEtcd = WriteToEtcdAsync(request);
+        }
+        for (; hasNext; hasNext = await own.MoveNextAsync())
+            yield return own.Current;
+        await foreach (var response in throughEtcd)
+            yield return response;
+    }
+
+    async IAsyncEnumerable<RestoreResponse> WriteToEtcdAsync(IMessage request)
+    {
+        var source = await ForWritesAsync();
+        var responses = request switch
+        {
+            RestoreRequest restore => new EtcdKeyUndo(
+                source,
+                restore.PlannedRevision,
+                restore.Raw,
+                restore.CheckOnly
+            ).ApplyAsync(RestoreAsync(new(restore) { DryRun = true, Yaml = false })),
+            RevertRequest revert => new EtcdKeyUndo(
+                source,
+                revert.PlannedRevision,
+                revert.Raw,
+                revert.CheckOnly
+            ).ApplyAsync(RevertAsync(new(revert) { DryRun = true, Yaml = false })),
+            _ => throw new ArgumentException("only a restore or a revert can be written to etcd", nameof(request)),
+        };
+        var hasWritten = false;
+        await foreach (var response in responses)
+        {
+            hasWritten |= response.Revisions.Count > 0;
+            yield return response;
+        }
+        try
+        {
+            // The user's next step, such as a revert of this write, reads the shadow.
+            if (hasWritten)
+                await shadow.CatchUpAsync(CancellationToken.None);
+        }
+        catch (ConfigurationException)
+        {
+            // The keys are written, and the next command warns that the shadow is behind.
         }
     }
 
@@ -97,7 +167,7 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
     }
 
     public Task<TxnResponse> TxnAsync(TxnRequest request) =>
-        member.InvokeAsync(
+        Member.InvokeAsync(
             (channel, headers) => new KV.KVClient(channel).TxnAsync(request, WithTenant(headers)).ResponseAsync,
             CancellationToken.None
         );
@@ -105,7 +175,7 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
     public void Dispose()
     {
         etcd?.Dispose();
-        member.Dispose();
+        Member.Dispose();
     }
 
     /// <summary>Adds the header that selects <see cref="Tenant"/>.</summary>
@@ -113,7 +183,7 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
         Tenant is null ? headers : [.. headers, new(TenantHeader.Name, Uri.EscapeDataString(Tenant))];
 
     Task<RangeResponse> SendAsync(RangeRequest request, CancellationToken cancellation) =>
-        member.InvokeAsync(
+        Member.InvokeAsync(
             (channel, headers) =>
                 new KV.KVClient(channel)
                     .RangeAsync(request, WithTenant(headers), cancellationToken: cancellation)
@@ -123,5 +193,5 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
 
     IAsyncEnumerable<T> StreamAsync<T>(
         Func<HistoryService.HistoryServiceClient, Metadata, AsyncServerStreamingCall<T>> start
-    ) => member.StreamAsync((channel, headers) => start(new(channel), WithTenant(headers)), CancellationToken.None);
+    ) => Member.StreamAsync((channel, headers) => start(new(channel), WithTenant(headers)), CancellationToken.None);
 }

@@ -25,7 +25,7 @@ sealed class ShadowLink(MemberClient member, ParseResult? parsed)
     static readonly Option<string> Endpoint = Value(
             "--etcd-endpoint",
             "URL",
-            "With a shadow: the etcd member for the few writes that bypass the API server (default: the shadow's)."
+            "With a shadow: the etcd member that receives direct writes (default: the shadow's)."
         ),
         CAFile = Value("--etcd-cacert", "FILE", "With a shadow: the CA bundle for etcd (default: --cacert)."),
         CertFile = Value("--etcd-cert", "FILE", "With a shadow: the client certificate for etcd (default: --cert)."),
@@ -47,7 +47,9 @@ sealed class ShadowLink(MemberClient member, ParseResult? parsed)
         {
             if (link.Progress.SyncedTimeMs >= calledMs)
                 return true;
-            if (waited.Elapsed > CatchUpTimeout)
+            // A link that has been blocked for as long is not about to recover.
+            var blocked = TimeSpan.FromMilliseconds(link.Progress.Problem is null ? 0 : link.LagMs);
+            if (waited.Elapsed > CatchUpTimeout || blocked > CatchUpTimeout)
                 throw new ConfigurationException(
                     "the shadow lacks etcd's latest writes: "
                         + ControlCharacters.Escape(link.Progress.Problem?.Message ?? "wait until it has caught up")
@@ -55,6 +57,20 @@ sealed class ShadowLink(MemberClient member, ParseResult? parsed)
             await Task.Delay(PollInterval, cancellation);
         }
         return false;
+    }
+
+    /// <summary>Returns whether the member is a shadow, and the command's user may read its status.</summary>
+    public async Task<bool> IsAvailableAsync()
+    {
+        try
+        {
+            return await FindAsync(CancellationToken.None) is not null;
+        }
+        catch (ClientException e)
+            when (e.Code is Grpc.Core.StatusCode.InvalidArgument or Grpc.Core.StatusCode.Unauthenticated)
+        {
+            return false;
+        }
     }
 
     /// <summary>Connects to the etcd cluster that the shadow follows. Returns <c>null</c> if it is none.</summary>

@@ -25,7 +25,8 @@ sealed class DeletedKeysUndo(MemberConnection connection, RestoreRequest request
     /// <param name="until">The second point in time, or <c>null</c> for the present.</param>
     /// <param name="isShallow">Whether to omit the keys that have a slash after the prefix.</param>
     public static async Task<(HashSet<ByteString> Keys, PointInTime At)> FindAsync(
-        HistoryInvocation run,
+        MemberConnection connection,
+        KeySelection range,
         PointInTime at,
         PointInTime? until,
         bool isShallow
@@ -33,14 +34,14 @@ sealed class DeletedKeysUndo(MemberConnection connection, RestoreRequest request
     {
         var query = new DifferenceRequest
         {
-            Key = run.Keys.Key,
-            RangeEnd = run.Keys.RangeEnd,
+            Key = range.Key,
+            RangeEnd = range.RangeEnd,
             From = at,
             To = until,
         };
-        var prefixLength = run.Keys.Bytes.Length;
+        var prefixLength = range.Bytes.Length;
         HashSet<ByteString> keys = [];
-        await foreach (var response in run.Connection.DifferenceAsync(query))
+        await foreach (var response in connection.DifferenceAsync(query))
         {
             if (response.From is { } from)
                 at = new() { Revision = from.Revision };

@@ -33,7 +33,7 @@ sealed class KeyUndoWorkflow(
 )
 {
     public static readonly Option<bool> DryRun =
-            new("--dry-run") { Description = "Print the full plan and exit without writing." },
+            new("--dry-run") { Description = "Print the full plan without writing. Fails if the restore would." },
         Raw = new("--raw") { Description = "Write the keys of Kubernetes objects directly, bypassing the API server." };
 
     readonly bool isJson = run.IsJson,
@@ -64,6 +64,9 @@ sealed class KeyUndoWorkflow(
                 await send(KeyUndoStep.Check, 0).CountAsync();
             if (!isJson)
                 await PrintAsync(plan);
+            // A dry run is checked after its plan is printed, so that a user without write permission can see it.
+            if (isDryRun && !plan.IsEmpty)
+                await send(KeyUndoStep.Check, 0).CountAsync();
             if (isDryRun || plan.IsEmpty)
                 return 0;
             if (!isConfirmed && !Confirm())

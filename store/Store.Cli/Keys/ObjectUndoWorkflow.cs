@@ -42,7 +42,11 @@ sealed class ObjectUndoWorkflow(HistoryInvocation run)
         if (failed > 0)
             await run.Error.WriteLineAsync(
                 "store restore: the restore is incomplete; fix the reported causes, and run the command again"
-                    + (request.To is null ? " to continue" : $" with --at {plan.To.Revision} to continue")
+                    + (
+                        request.SelectsPreviousVersion ? $" with --at {plan.To.Revision} instead of --previous"
+                        : request.To is null ? " to continue"
+                        : $" with --at {plan.To.Revision} to continue"
+                    )
             );
         else if (unrestorable > 0)
             await run.Error.WriteLineAsync("store restore: the objects marked unrestorable were not restored");
@@ -74,7 +78,11 @@ sealed class ObjectUndoWorkflow(HistoryInvocation run)
     async Task<(int Failed, int Skipped)> ApplyAsync(ObjectUndo restore, ObjectUndoPlan plan)
     {
         var (failed, skipped) = (0, 0);
-        await foreach (var result in restore.ApplyAsync(plan, CancellationToken.None))
+        var control = new UndoControl(
+            (key, reason) => run.Error.WriteLineAsync($"Waiting for {ObjectText.Title(key)}: {reason}"),
+            CancellationToken.None
+        );
+        await foreach (var result in restore.ApplyAsync(plan, control, CancellationToken.None))
         {
             failed += result.Error is null ? 0 : 1;
             skipped += result.IsSkipped ? 1 : 0;

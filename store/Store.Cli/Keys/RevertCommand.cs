@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Store.Cli.Connections;
 using Store.Cli.Options;
 using Store.Cli.Suggestions;
 using Store.Protocol;
@@ -28,7 +29,9 @@ static class RevertCommand
             KeyUndoWorkflow.DryRun,
             Vocabulary.Yes,
             KeyUndoWorkflow.Raw,
-        }.WithAction(RunAsync, when: null);
+        }
+            .WithOptions([.. ShadowLink.Options])
+            .WithAction(RunAsync, when: null);
 
     static Task<int> RunAsync(HistoryInvocation run)
     {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Google.Protobuf;
 using Store.Cli.Connections;
 using Store.Cli.Options;
+using Store.Cli.Output;
 using Store.Kubernetes.Undo;
 using Store.Protocol;
 using Store.Protocol.History;
@@ -19,6 +20,7 @@ static class UndoCommand
           store restore /config/ --at 10m
           store restore --namespace shop
           store restore --namespace shop --resource deployment/web --at 10m
+          store restore --namespace shop --resource deployment/web --previous
           store restore --resource crd/offers.shop.example
 
         The command prints its plan and prompts for confirmation before it writes.
@@ -30,7 +32,7 @@ static class UndoCommand
         """;
 
     static readonly Option<string> At = Vocabulary.At(
-            "Point in time to restore to. Required, except to undo the deletion of a namespace or object."
+            "Point in time to restore to. Required, except with --previous or for a deleted namespace or object."
         ),
         Namespace =
             new("--namespace", "-n")
@@ -53,6 +55,7 @@ static class UndoCommand
     };
 
     static readonly Option<bool> OnlyDeleted = new("--only-deleted") { Description = "Leave existing keys unchanged." },
+        Previous = new("--previous") { Description = "Return one key or object to the version before its last edit." },
         Shallow =
             new("--shallow") { Description = "With --only-deleted, skip the keys that have a / after the prefix." },
         NoDependents =
@@ -67,7 +70,6 @@ static class UndoCommand
         KubeconfigOptions.User,
         Timeout,
         .. KubeconfigOptions.All,
-        .. ShadowLink.Options,
     ];
 
     public static Command Create()
@@ -76,6 +78,7 @@ static class UndoCommand
         {
             new Argument<string>("KEY") { Arity = ArgumentArity.ZeroOrOne },
             At,
+            Previous,
             Until,
             OnlyDeleted,
             Shallow,
@@ -85,7 +88,7 @@ static class UndoCommand
             KeyUndoWorkflow.Raw,
             HistoryCommands.Prefix,
         };
-        foreach (var option in ObjectOptions)
+        foreach (var option in ObjectOptions.Concat(ShadowLink.Options))
             command.Add(option);
         return command.WithAction(RunAsync, At);
     }
@@ -110,17 +113,31 @@ static class UndoCommand
             );
         var undoesDeletion =
             run.Parsed.GetValue(At) is null
+            && !run.Has(Previous)
             && run.Keys.IsSingleKey
             && !run.Has(KeyUndoWorkflow.Raw)
             && KubernetesKey.Guess(run.Keys.Key.Span) is not null;
-        var at = run.GetPointInTime(At);
+        var at = run.Has(Previous) ? await PreviousVersionAsync(run) : run.GetPointInTime(At);
         var until = run.GetPointInTime(Until);
         HashSet<ByteString>? selected = null;
         if (at is not null && (until is not null || run.Has(Shallow)))
-            (selected, at) = await DeletedKeysUndo.FindAsync(run, at, until, run.Has(Shallow));
+            (selected, at) = await DeletedKeysUndo.FindAsync(run.Connection, run.Keys, at, until, run.Has(Shallow));
         return objectOption is not null || undoesDeletion
             ? await RestoreObjectsAsync(run, at, selected)
             : await RestoreKeysAsync(run, at, selected);
+    }
+
+    /// <summary>Returns <c>null</c> for --resource, whose key is known only after API discovery.</summary>
+    static async Task<PointInTime?> PreviousVersionAsync(HistoryInvocation run)
+    {
+        if (run.Parsed.IsSpecified(At))
+            throw new ConfigurationException("--previous and --at are mutually exclusive");
+        if (run.Keys.IsSingleKey)
+            return await Edits.PreviousVersionAsync(run.Connection, run.Keys.Key, ChangeFormat.Key(run.Keys.Key));
+        return
+            run.Parsed.GetValue(Resources) is [var only] && only.Split(',') is [var named] && named.Split('/') is [_, _]
+            ? null
+            : throw new ConfigurationException("--previous requires one key, or one object as --resource TYPE/NAME");
     }
 
     /// <param name="selected">The only keys to restore, or <c>null</c> for all keys in the range.</param>
@@ -182,6 +199,7 @@ static class UndoCommand
         var request = new ObjectUndoRequest
         {
             To = to,
+            SelectsPreviousVersion = to is null && run.Has(Previous),
             Keys = [.. keys.Select(key => key.ToStringUtf8())],
             KeyPrefix = run.Keys.IsSingleKey ? "" : run.Keys.Bytes.ToStringUtf8(),
             Namespace = run.Parsed.GetValue(Namespace),

@@ -22,7 +22,8 @@ public static class ConsoleCommand
         Open the web console with your credentials.
 
         The command serves the console on 127.0.0.1 and prints a link that works once. It forwards requests to a member
-        with your client certificate or password, and restores Kubernetes objects with your kubeconfig.
+        with your client certificate or password, and restores Kubernetes objects with your kubeconfig. If that member
+        fails or loses its leader, the command continues with another of its endpoints.
         On a kubeadm control plane node, run it with sudo and without flags.
         """;
 
@@ -59,10 +60,16 @@ public static class ConsoleCommand
         };
         using var api = OpenApiServer(parsed, info);
         using var browser = new BrowserLauncher();
-        var options = new ConsoleOptions("store console", info, new MemberForwarder(connection))
+        using var failover = new EndpointFailover(
+            connection,
+            parsed,
+            await ConnectionOptions.StoreEndpointsAsync(parsed)
+        );
+        var options = new ConsoleOptions("store console", info, new MemberForwarder(connection, failover))
         {
             Port = parsed.GetValue(Port),
             ObjectUndo = new ObjectUndoRoutes(
+                connection,
                 api is null ? null : new ObjectUndo(connection, connection.Commands, api)
             ),
         };

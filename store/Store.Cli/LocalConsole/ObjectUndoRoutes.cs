@@ -2,11 +2,16 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Store.Cli.Connections;
+using Store.Cli.Keys;
+using Store.Cli.Suggestions;
+using Store.Client;
 using Store.Kubernetes.Objects;
 using Store.Kubernetes.Undo;
 using Store.Protocol.History;
 using Store.Protocol.LocalConsole;
 using Store.Protocol.Mvccpb;
+using Store.State.History;
 using Store.WebConsole;
 
 namespace Store.Cli.LocalConsole;
@@ -16,13 +21,17 @@ namespace Store.Cli.LocalConsole;
 /// Secrets, and exactly the objects that the user saw are written.
 /// </summary>
 /// <param name="restore">The restore, or <c>null</c> if no kubeconfig could be loaded.</param>
-sealed class ObjectUndoRoutes(ObjectUndo? restore) : IObjectUndoRoutes
+sealed class ObjectUndoRoutes(MemberConnection connection, ObjectUndo? restore) : IObjectUndoRoutes
 {
     const int MaxPlans = 4,
         MaxPreviewBytes = 16 << 20;
 
     readonly OrderedDictionary<string, ObjectUndoPlan> plans = [];
-    int isApplying;
+
+    /// <summary>The plans that are being applied. No two of them write the same object.</summary>
+    readonly Dictionary<string, (HashSet<KubernetesKey> Keys, CancellationTokenSource Stop)> running = new(
+        StringComparer.Ordinal
+    );
 
     ObjectUndo Restore =>
         restore ?? throw Error(StatusCode.FailedPrecondition, "run 'store console' again with --kubeconfig");
@@ -32,18 +41,9 @@ sealed class ObjectUndoRoutes(ObjectUndo? restore) : IObjectUndoRoutes
         var exchange = new JsonExchange(http);
         var request = await exchange.ReadAsync<PlanRequest>();
         var plan = await Restore.PlanAsync(
-            new()
-            {
-                To = request.Revision > 0 ? new() { Revision = request.Revision } : null,
-                KeyPrefix = request.Prefix.ToStringUtf8(),
-                Namespace = request.Namespace.Length > 0 ? request.Namespace : null,
-                Keys = [.. request.Keys.Select(key => key.ToStringUtf8())],
-                OnlyDeleted = request.OnlyDeleted,
-            },
+            request.Group is { } group ? await SelectAsync(group) : Select(request),
             http.RequestAborted
         );
-        if (request.LastEdit)
-            plan = await Restore.BeforeLastEditAsync(plan, http.RequestAborted);
         var response = new PlanResponse
         {
             Plan = Keep(plan),
@@ -65,31 +65,100 @@ sealed class ObjectUndoRoutes(ObjectUndo? restore) : IObjectUndoRoutes
     {
         var exchange = new JsonExchange(http);
         var request = await exchange.ReadAsync<ApplyRequest>();
-        if (Interlocked.Exchange(ref isApplying, 1) == 1)
-            throw Error(StatusCode.Unavailable, "another restore is running; wait until it has finished");
+        using var stop = new CancellationTokenSource();
+        var plan = Start(request, stop);
         try
         {
-            await ApplyAsync(Take(request.Plan), exchange);
+            await ApplyAsync(plan, exchange, stop.Token);
         }
         finally
         {
-            Volatile.Write(ref isApplying, 0);
+            lock (plans)
+                running.Remove(request.Plan);
         }
     }
 
-    async Task ApplyAsync(ObjectUndoPlan plan, JsonExchange exchange)
+    public async Task CancelAsync(HttpContext http)
     {
+        var exchange = new JsonExchange(http);
+        var request = await exchange.ReadAsync<CancelRequest>();
+        Cancel(request.Plan);
+        await exchange.RespondAsync(request);
+    }
+
+    static ObjectUndoRequest Select(PlanRequest request) =>
+        new()
+        {
+            To = request.Revision > 0 ? new() { Revision = request.Revision } : null,
+            KeyPrefix = request.Prefix.ToStringUtf8(),
+            Namespace = request.Namespace.Length > 0 ? request.Namespace : null,
+            Keys = [.. request.Keys.Select(key => key.ToStringUtf8())],
+            OnlyDeleted = request.OnlyDeleted,
+        };
+
+    /// <summary>
+    /// Selects the causes of a group's deletions, whose dependents the restore finds. If there are too many to list,
+    /// it selects what the suggested command does.
+    /// </summary>
+    async Task<ObjectUndoRequest> SelectAsync(ChangeGroup group)
+    {
+        var request = new ObjectUndoRequest
+        {
+            To = new() { Revision = group.RestoreRevision },
+            KeyPrefix = group.Prefix.ToStringUtf8(),
+            Namespace = group.Namespace.Length > 0 ? group.Namespace : null,
+            Keys = [.. group.Causes.Select(cause => cause.Key.ToStringUtf8())],
+            OnlyDeleted = true,
+        };
+        if (request.Keys.Count > 0)
+            return request;
+        var selection = UndoSelection.Undoing(group, KeySelection.OfPrefix(group.Prefix))
+            ?? throw Error(StatusCode.FailedPrecondition, "these deletions can only be restored one at a time");
+        if (selection.Until is not { } until)
+            return request with { Resources = selection.Resources };
+        var (keys, _) = await DeletedKeysUndo.FindAsync(
+            connection,
+            selection.Keys,
+            request.To,
+            new() { Revision = until },
+            isShallow: false
+        );
+        return keys.Count > 0
+            ? request with
+            {
+                Resources = selection.Resources,
+                Keys = [.. keys.Select(key => key.ToStringUtf8())],
+            }
+            : throw Error(StatusCode.FailedPrecondition, "no object was deleted in that period");
+    }
+
+    async Task ApplyAsync(ObjectUndoPlan plan, JsonExchange exchange, CancellationToken stop)
+    {
+        var control = new UndoControl(
+            (key, reason) =>
+                exchange.SendAsync(
+                    new ApplyProgress
+                    {
+                        Key = ByteString.CopyFromUtf8($"{key}"),
+                        Outcome = "waiting",
+                        Message = reason,
+                    }
+                ),
+            stop
+        );
         var totals = new ApplyProgress
         {
             Done = true,
             Skipped = plan.Objects.Count(planned => planned.Action is ObjectAction.Exists or ObjectAction.Skip),
             Failed = plan.Objects.Count(planned => planned.Action is ObjectAction.Unrestorable),
         };
-        await foreach (var result in Restore.ApplyAsync(plan, CancellationToken.None))
+        await foreach (var result in Restore.ApplyAsync(plan, control, CancellationToken.None))
         {
             var entry = EntryOf(result.Planned, withPreview: false);
             if (result.IsSkipped)
                 totals.Skipped++;
+            else if (result.IsCanceled)
+                totals.Canceled++;
             else if (result.Error is null)
                 totals.Restored++;
             else
@@ -102,7 +171,8 @@ sealed class ObjectUndoRoutes(ObjectUndo? restore) : IObjectUndoRoutes
                     Namespace = entry.Namespace,
                     Name = entry.Name,
                     Outcome =
-                        result.Error is not null ? "failed"
+                        result.IsCanceled ? "canceled"
+                        : result.Error is not null ? "failed"
                         : result.IsSkipped ? "skipped"
                         : result.Planned.IsCreation ? "created"
                         : "updated",
@@ -161,12 +231,33 @@ sealed class ObjectUndoRoutes(ObjectUndo? restore) : IObjectUndoRoutes
         return id;
     }
 
-    ObjectUndoPlan Take(string id)
+    /// <summary>A rejected request leaves its plan in place, so the user can correct the selection.</summary>
+    ObjectUndoPlan Start(ApplyRequest request, CancellationTokenSource stop)
     {
         lock (plans)
-            return plans.Remove(id, out var plan)
-                ? plan
-                : throw Error(StatusCode.Aborted, "this plan has been applied or replaced; create a new plan");
+        {
+            if (!plans.TryGetValue(request.Plan, out var whole))
+                throw Error(StatusCode.Aborted, "this plan has been applied or replaced; create a new plan");
+            var plan = whole.Without(
+                request.Excluded.Select(key => key.ToStringUtf8()).ToHashSet(StringComparer.Ordinal)
+            );
+            var keys = plan.Objects.Where(planned => planned.IsWrite).Select(planned => planned.Key).ToHashSet();
+            if (running.Values.SelectMany(other => other.Keys).FirstOrDefault(keys.Contains) is { } shared)
+                throw Error(
+                    StatusCode.FailedPrecondition,
+                    $"another restore is writing {ObjectText.Title(shared)}; wait until it has finished"
+                );
+            plans.Remove(request.Plan);
+            running.Add(request.Plan, (keys, stop));
+            return plan;
+        }
+    }
+
+    void Cancel(string id)
+    {
+        lock (plans)
+            if (!plans.Remove(id) && running.TryGetValue(id, out var run))
+                run.Stop.Cancel();
     }
 
     static RpcException Error(StatusCode code, string message) => new(new Status(code, message));

@@ -25,6 +25,9 @@ public sealed record SuggestedCommands(string Program, string Connection, string
     /// <summary>The quoted flags that select the same API server for Helm.</summary>
     string Helm { get; init; } = "";
 
+    /// <summary>The part of <see cref="Kubernetes"/> that selects the etcd cluster of a shadow.</summary>
+    string Etcd { get; init; } = "";
+
     /// <summary>Suggests commands for the target of a command line.</summary>
     public static SuggestedCommands For(ParseResult parsed) => For(parsed, Environment.GetEnvironmentVariable);
 
@@ -41,6 +44,12 @@ public sealed record SuggestedCommands(string Program, string Connection, string
             Join(TargetFlags.OfKubernetes(parsed).Select(flag => flag.AsFlag))
         )
         {
+            Etcd = Join(
+                TargetFlags
+                    .OfKubernetes(parsed)
+                    .Where(flag => ShadowLink.Options.Contains(flag.Option))
+                    .Select(flag => flag.AsFlag)
+            ),
             Helm = Join(
                 parsed.GetValue(KubeconfigOptions.File) is { } path ? Flag("--kubeconfig", path) : null,
                 parsed.GetValue(KubeconfigOptions.Context) is { } context ? Flag("--kube-context", context) : null
@@ -95,13 +104,13 @@ public sealed record SuggestedCommands(string Program, string Connection, string
             selection.At is { } at ? $"--at {at}" : null,
             selection.Until is { } until ? $"--until {until}" : null,
             selection.OnlyDeleted ? "--only-deleted" : null,
-            selection.Raw ? "--raw" : Kubernetes,
+            selection.Raw ? Join("--raw", Etcd) : Kubernetes,
             Keyspace,
             Connection,
         ]);
 
     public string Revert(long revision, bool isRaw = false) =>
-        Join(Program, $"revert {revision}", isRaw ? "--raw" : null, Keyspace, Connection);
+        Join(Program, $"revert {revision}", isRaw ? "--raw" : null, Etcd, Keyspace, Connection);
 
     /// <param name="keys">The keys, or <c>null</c> for all keys.</param>
     public string History(KeySelection? keys, params string[] flags) =>

@@ -1,13 +1,15 @@
 using Google.Protobuf;
 using Store.Kubernetes.Deletions;
+using static Store.History.Activity.ActivityPage;
 using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
 
 namespace Store.History.Activity;
 
 /// <summary>The changes of one group, newest first.</summary>
-sealed class PendingGroup(long lastTimeMs)
+sealed class PendingGroup<T>(long lastTimeMs)
+    where T : IListedChange
 {
-    public List<FoundChange> Changes { get; } = [];
+    public List<T> Changes { get; } = [];
 
     public long LastTimeMs { get; } = lastTimeMs;
 
@@ -21,14 +23,27 @@ sealed class PendingGroup(long lastTimeMs)
     /// <summary>The revision of the first change or cause.</summary>
     public long FirstRevision { get; set; } = long.MaxValue;
 
-    /// <summary>The highest <see cref="FoundChange.Written"/> of the changes.</summary>
+    /// <summary>The highest <see cref="IListedChange.Written"/> of the changes.</summary>
     public long Written { get; set; }
 
     public bool IsTruncated { get; set; }
 
     /// <summary>Returns whether one revision has the deleted versions of this group and of another change.</summary>
-    public bool SharesRestorePoint(FoundChange change) =>
+    public bool SharesRestorePoint(T change) =>
         Math.Max(Written, change.Written) < Math.Min(FirstRevision, change.FirstRevision);
+}
+
+/// <summary>The limits of a group.</summary>
+static class ActivityPage
+{
+    /// <summary>The pause that ends a group.</summary>
+    public const long GapMs = 15_000;
+
+    /// <summary>
+    /// The number of times that the deletions of one prefix or namespace are divided for their restore points. Without
+    /// a limit, a queue or a lock would fill the page with one group for each of its keys.
+    /// </summary>
+    public const int MaxDivisions = 8;
 }
 
 /// <summary>Divides changes into groups, newest first, and decides where the page ends.</summary>
@@ -36,11 +51,9 @@ sealed class PendingGroup(long lastTimeMs)
 /// A page ends between two revisions, so the next page needs no state other than a revision. A group of writes may
 /// continue on the next page. A deletion is kept whole if possible, because its start is the point to restore.
 /// </remarks>
-sealed class ActivityPage(int limit)
+sealed class ActivityPage<T>(int limit)
+    where T : IListedChange
 {
-    /// <summary>The pause that ends a group.</summary>
-    public const long GapMs = 15_000;
-
     /// <summary>The duration after which a continuous group is divided.</summary>
     const long MaxDurationMs = 10 * 60_000;
 
@@ -48,18 +61,21 @@ sealed class ActivityPage(int limit)
     const int MaxExtension = 5;
 
     /// <summary>
-    /// The number of times that the deletions of one prefix or namespace are divided for their restore points. Without
-    /// a limit, a queue or a lock would fill the page with one group for each of its keys.
+    /// The pause that separates two deletions of plain keys. Times are recorded about once a second, so a shorter
+    /// one would divide the deletions of a loop.
     /// </summary>
-    public const int MaxDivisions = 8;
+    const long KeyDeletionGapMs = 1_500;
 
-    readonly Dictionary<(GroupType, ByteString, bool, string, long), (PendingGroup Group, int Divisions)> latest = [];
-    readonly Dictionary<(ByteString Prefix, Deletion Deletion), PendingGroup> byCause = [];
+    /// <summary>The revisions that deleted several keys.</summary>
+    readonly HashSet<long> batches = [];
+    readonly Dictionary<(GroupType, ByteString, bool, string, long), (PendingGroup<T> Group, int Divisions)> latest =
+    [];
+    readonly Dictionary<(ByteString Prefix, Deletion Deletion), PendingGroup<T>> byCause = [];
 
     /// <summary>The page cannot end until it has passed this revision and this time.</summary>
     (long Revision, long TimeMs) incomplete = (long.MaxValue, long.MaxValue);
 
-    public List<PendingGroup> Groups { get; } = [];
+    public List<PendingGroup<T>> Groups { get; } = [];
 
     /// <summary>The revision at which the next page starts, or 0 if no changes remain.</summary>
     public long NextRevision { get; private set; }
@@ -68,11 +84,15 @@ sealed class ActivityPage(int limit)
     /// <param name="changes">The changes, oldest first.</param>
     /// <param name="times">The time of each change, in Unix milliseconds.</param>
     /// <param name="overflow">The latest revision whose changes are not all included, or 0.</param>
-    public ActivityPage Fill(List<FoundChange> changes, long[] times, long overflow)
+    public ActivityPage<T> Fill(List<T> changes, long[] times, long overflow)
     {
         // An incomplete revision is left to the next page, unless it is the only one.
         var isOneRevision = changes is [.., var last] && last.Revision == overflow;
         NextRevision = isOneRevision ? overflow - 1 : overflow;
+        var deletions = changes.Where(change => change.Type == GroupType.Deletions).Select(change => change.Revision);
+        batches.UnionWith(
+            deletions.Zip(deletions.Skip(1)).Where(pair => pair.First == pair.Second).Select(pair => pair.First)
+        );
         for (var i = changes.Count - 1; i >= 0; i--)
         {
             var revision = changes[i].Revision;
@@ -96,9 +116,9 @@ sealed class ActivityPage(int limit)
         || (Groups.Count >= limit && revision < incomplete.Revision && timeMs < incomplete.TimeMs);
 
     /// <param name="causeMs">The time at which the change's deletion began, or else its own time.</param>
-    void Add(FoundChange change, long timeMs, long causeMs)
+    void Add(T change, long timeMs, long causeMs)
     {
-        var prefix = change.Key.Directory.Prefix;
+        var prefix = change.Directory.Prefix;
         var deletion = change.Deletion;
         if (deletion is null || !byCause.TryGetValue((prefix, deletion), out var group))
             group = GroupFor(change, timeMs, causeMs);
@@ -121,26 +141,45 @@ sealed class ActivityPage(int limit)
     /// Namespace or CRD, and one that is still pending, are important enough to be listed by name. A group is undone by
     /// restoring one revision, so it must not begin before a version that it deleted was written.
     /// </summary>
-    PendingGroup GroupFor(FoundChange change, long timeMs, long causeMs)
+    PendingGroup<T> GroupFor(T change, long timeMs, long causeMs)
     {
-        var directory = change.Key.Directory;
+        var directory = change.Directory;
         var alone = change.Deletion is { Resource.IsContainer: true } or { IsTerminating: true }
             ? change.Deletion.First
             : 0;
         var id = (change.Type, directory.Prefix, directory.Resource is null, change.Namespace, alone);
         var continues = latest.TryGetValue(id, out var last) && Continues(last.Group.Causes, causeMs);
-        if (continues && (last.Divisions == MaxDivisions || last.Group.SharesRestorePoint(change)))
+        if (
+            continues
+            && (
+                last.Divisions == MaxDivisions
+                || (last.Group.SharesRestorePoint(change) && !IsSeparate(last.Group, change, timeMs))
+            )
+        )
             return last.Group;
         Groups.Add(new(timeMs));
         latest[id] = (Groups[^1], last.Divisions + (continues ? 1 : 0));
         return Groups[^1];
     }
 
+    /// <summary>
+    /// Plain keys have no garbage collector. A request that deletes several of them is a whole deletion, and single
+    /// keys belong together only if they are deleted without a pause.
+    /// </summary>
+    bool IsSeparate(PendingGroup<T> later, T change, long timeMs) =>
+        change is { Type: GroupType.Deletions, Directory.Resource: null }
+        && change.Revision != later.FirstRevision
+        && (
+            batches.Contains(change.Revision)
+            || batches.Contains(later.FirstRevision)
+            || later.FirstTimeMs - timeMs >= KeyDeletionGapMs
+        );
+
     static bool Continues((long FirstMs, long LastMs) period, long timeMs) =>
         period.FirstMs - timeMs <= GapMs && timeMs - period.LastMs <= GapMs && period.LastMs - timeMs <= MaxDurationMs;
 
     /// <summary>Returns the index of the first change at or after a revision, which must exist.</summary>
-    static int IndexOf(List<FoundChange> changes, long revision)
+    static int IndexOf(List<T> changes, long revision)
     {
         var (low, high) = (0, changes.Count - 1);
         while (low < high)

@@ -1,24 +1,36 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Store.Kubernetes.Objects;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
 using Store.State.History;
+using Store.State.Mvcc;
 using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
 
 namespace Store.History.Activity;
 
 /// <summary>Describes groups of changes. It reads only a few values per group and resource type.</summary>
-sealed class GroupSummary(HistoryReader reader, TemporaryRevisions temporary)
+/// <param name="readable">The caller's range.</param>
+sealed class GroupSummary(HistoryReader reader, KeySpan readable, TemporaryRevisions temporary)
 {
-    const int MaxMembers = 100,
+    public const int MaxMembers = 100,
         MaxMemberKeyBytes = 2_048,
-        MaxResources = 50,
+        MaxResources = 50;
+
+    const int MaxHeartbeatObjects = 20_000,
         Samples = 3;
+
+    static readonly KubernetesResource[] HeartbeatTypes =
+    [
+        .. KubernetesResource
+            .BuiltIn.Values.Where(type => type is { IsHeartbeat: true, IsNamespaced: true })
+            .OrderBy(type => type.Directory, StringComparer.Ordinal),
+    ];
 
     readonly Dictionary<KubernetesResource, string> kinds = [];
 
-    public ChangeGroup Describe(PendingGroup group)
+    public ChangeGroup Describe(PendingGroup<FoundChange> group)
     {
         var last = group.Changes[0];
         var directory = last.Key.Directory;
@@ -68,7 +80,41 @@ sealed class GroupSummary(HistoryReader reader, TemporaryRevisions temporary)
                     }
                 );
         }
+        if (last.Type == GroupType.NamespaceDeletion)
+            foreach (var type in HeartbeatTypes)
+                CountHeartbeatObjects(summary, type);
         return summary;
+    }
+
+    /// <summary>The scan skips Events and Leases, but the plan for a deleted namespace lists them.</summary>
+    void CountHeartbeatObjects(ChangeGroup summary, KubernetesResource type)
+    {
+        var path = Encoding.UTF8.GetBytes($"{type.Directory}/{summary.Namespace}/");
+        var start = ByteString.CopyFrom([.. summary.Prefix.Span, .. path]);
+        var found = reader.Histories(
+            start.Span,
+            KeySpan.OfPrefix(start).RangeEnd.Span,
+            summary.RestoreRevision,
+            MaxHeartbeatObjects
+        );
+        var deleted = found.Count(history =>
+            history.ExistedAt(summary.RestoreRevision)
+            && !history.ExistedAt(summary.LastRevision)
+            && readable.Contains(history.Key)
+        );
+        if (deleted == 0)
+            return;
+        summary.Counts.Deleted += deleted;
+        summary.Truncated |= found.Count == MaxHeartbeatObjects;
+        if (summary.Resources.Count < MaxResources)
+            summary.Resources.Add(
+                new ResourceChanges
+                {
+                    Resource = $"{type}",
+                    Kind = type.BuiltInKind() ?? "",
+                    Counts = new() { Deleted = deleted },
+                }
+            );
     }
 
     /// <summary>Returns the net effect of a group on a key.</summary>
@@ -146,7 +192,7 @@ sealed class GroupSummary(HistoryReader reader, TemporaryRevisions temporary)
             .Range(deletion.Index + 1, deletion.Key.History.Count - deletion.Index - 1)
             .Any(index => !temporary.Contains(deletion.Key.Directory, deletion.Key.History.RevisionAt(index)));
 
-    static bool IsManaged(KeyValue stored) =>
+    public static bool IsManaged(KeyValue stored) =>
         stored.Lease != 0
         || (
             YamlValue.Read(stored.Value, out _)?["metadata"].Field("ownerReferences") is JsonArray owners

@@ -1,7 +1,5 @@
-using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
-using Store.State.Commands;
 using Store.State.History;
 using Store.State.Mvcc;
 
@@ -59,43 +57,5 @@ public sealed class BackupKeyUndoPlan(HistoryReader reader, Restore restore)
             KeyUndoRules.Count(Totals, kind.Value);
             yield return reader.Describe(kind.Value, key.Key, key.New, key.Old, current);
         }
-    }
-
-    /// <summary>
-    /// Splits changes into transactions. Each transaction writes its keys only if none of them has changed since the
-    /// plan was computed.
-    /// </summary>
-    public static IEnumerable<TxnRequest> Transactions(IEnumerable<Change> changes, long maxBytes)
-    {
-        var txn = new TxnRequest();
-        var bytes = 0L;
-        foreach (var change in changes)
-        {
-            var compare = new Compare
-            {
-                Key = change.Key,
-                Target = Compare.Types.CompareTarget.Mod,
-                ModRevision = change.Before?.ModRevision ?? 0,
-            };
-            var operation = change.After is { } after
-                ? new RequestOp
-                {
-                    RequestPut = new() { Key = change.Key, Value = after.Value },
-                }
-                : new RequestOp { RequestDeleteRange = new() { Key = change.Key } };
-            // The extra 16 bytes cover the protobuf tags and length prefixes.
-            var size = compare.CalculateSize() + operation.CalculateSize() + 16;
-            if (bytes > 0 && (bytes + size > maxBytes || txn.Success.Count == ProposalCheck.MinOperations))
-            {
-                yield return txn;
-                txn = new();
-                bytes = 0;
-            }
-            txn.Compare.Add(compare);
-            txn.Success.Add(operation);
-            bytes += size;
-        }
-        if (bytes > 0)
-            yield return txn;
     }
 }

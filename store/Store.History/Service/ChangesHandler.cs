@@ -27,6 +27,7 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
         request = request.Clone();
         request.Limit = request.Limit switch
         {
+            _ when request.LastEdit => LastEditFinder.MaxExamined,
             0 => DefaultLimit,
             > 0 and < MaxLimit => request.Limit,
             _ => MaxLimit,
@@ -38,6 +39,11 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
             request.Limit * IndexedChangeBytes,
             request.Reveal
         );
+        if (request.LastEdit)
+        {
+            await new LastEditFinder(context, request).SendAsync();
+            return;
+        }
         var response = new ChangesResponse { Header = context.Header };
         var start = request.Since ?? (request.WithBackups ? new() { Revision = Revision.Initial.Value } : null);
         if (context.Resolver.TryResolve(start, out var since))

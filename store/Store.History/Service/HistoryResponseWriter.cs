@@ -2,6 +2,7 @@ using System.Buffers;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Store.Kubernetes.Objects;
+using Store.Kubernetes.Undo;
 using Store.Protocol.History;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
@@ -20,8 +21,14 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, Val
 
     public Task SendAsync(IMessage response) => SendAsync(response, call.Aborted);
 
-    public Task SendAsync(IMessage response, CancellationToken cancellationToken) =>
-        timeout.SendAsync(call.Stream!.WriteAsync(DisplayValues.Convert(response, display), cancellationToken));
+    public Task SendAsync(IMessage response, CancellationToken cancellationToken)
+    {
+        var changes = (response as ChangesResponse)?.Changes ?? (response as DifferenceResponse)?.Changes;
+        if (display != ValueDisplay.Stored && changes is not null)
+            foreach (var change in changes)
+                change.UndoObstacle = Edits.ObstacleTo(change);
+        return timeout.SendAsync(call.Stream!.WriteAsync(DisplayValues.Convert(response, display), cancellationToken));
+    }
 
     /// <summary>Sends items in as many messages as needed.</summary>
     /// <param name="response">The first message, with its other fields already set.</param>

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Store.Api;
 using Store.Kubernetes.Objects;
 using Store.Node.Loop;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
@@ -12,6 +13,7 @@ using Store.Rpc.Security;
 using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Auth;
+using Store.State.Commands;
 using Store.State.History;
 
 namespace Store.History.Service;
@@ -20,7 +22,7 @@ namespace Store.History.Service;
 public readonly record struct KeyUndoMode(bool IsDryRun, bool ChecksOnly, bool IsRaw);
 
 /// <summary>Checks the permissions and limits of a restore plan, and writes it through the Raft log.</summary>
-/// <param name="maxBytes">The maximum memory in bytes that one restore may use.</param>
+/// <param name="maxBytes">The maximum memory in bytes that a restore from backups may use.</param>
 public sealed class KeyUndoWriter(
     INode node,
     MemberIdentity identity,
@@ -59,9 +61,9 @@ public sealed class KeyUndoWriter(
         return ends;
     }
 
-    public void RequireWithinLimit(long bytes, long deletedKeys = 0)
+    public void RequireWithinLimit(long bytes)
     {
-        if (bytes > maxBytes || deletedKeys > options.Memory.DeletedKeys)
+        if (bytes > maxBytes)
             throw StatusMapping.ToException(
                 StatusCode.ResourceExhausted,
                 $"the restore would write {bytes >> 20} MiB at once, but the limit is {maxBytes >> 20} MiB; restore"
@@ -86,10 +88,13 @@ public sealed class KeyUndoWriter(
         while (await context.ScanAsync(plan.Advance)) { }
         response.Totals = plan.Totals;
         RequireAllowed(plan.WritesKubernetesObjects && !mode.IsRaw, plan.IsOutdated);
-        RequireWithinLimit(plan.Bytes, plan.Totals.Deleted);
-        if (plan.Totals is not { Recreated: 0, Changed: 0, Deleted: 0 } && !mode.ChecksOnly)
+        var hasChanges = plan.Totals is not { Recreated: 0, Changed: 0, Deleted: 0 };
+        if (hasChanges)
+            RequireRoom(plan, context.Call);
+        if (hasChanges && !mode.ChecksOnly)
         {
-            await context.ReserveAsync(plan.Bytes);
+            // The command reads the values itself, so the call needs no memory while it waits.
+            await context.ReserveAsync(0);
             // The request is tiny, so the tenant's write rate is charged with the work that it causes.
             context.Call.Share?.Additions.Charge(plan.Examined.Bytes + plan.Examined.Keys * ChangeOverheadBytes);
             if (restore.PlannedRevision == 0 || restore.PlannedRevision > context.Revision.Value)
@@ -121,7 +126,7 @@ public sealed class KeyUndoWriter(
             all.Clear();
         try
         {
-            foreach (var txn in BackupKeyUndoPlan.Transactions(all, options.MaxRequestBytes))
+            foreach (var txn in UndoTransactions.Of(all, options.MaxRequestBytes, ProposalCheck.MinOperations))
             {
                 var command = new Command { Txn = txn };
                 context.Call.Share?.Additions.Charge(txn.CalculateSize());
@@ -142,6 +147,18 @@ public sealed class KeyUndoWriter(
         }
         response.Totals = plan.Totals;
         await context.Responses.SendAsync(response);
+    }
+
+    void RequireRoom(KeyUndoPlan plan, RpcCall call)
+    {
+        var view = node.View;
+        if (view.Cluster.FeatureLevel < FeatureLevels.LargeState)
+        {
+            RequireWithinLimit(plan.Bytes);
+            if (plan.Totals.Deleted > options.Memory.DeletedKeys)
+                throw StatusMapping.ToException(StoreError.TooManyDeletions);
+        }
+        KeyUndoCapacity.Check(view, plan, view.Auth.TenantOf(call.Credentials.User)).ThrowIfFailed();
     }
 
     /// <summary>Collects and checks the whole plan before the first key is written.</summary>
@@ -190,8 +207,8 @@ public sealed class KeyUndoWriter(
         if (view.Replication.Cluster is { IsShadow: true, Link.Stage: LinkStage.Following })
             throw StatusMapping.ToException(
                 StatusCode.FailedPrecondition,
-                "a shadow restores only Kubernetes objects, because it writes no keys to etcd; read an old value with"
-                    + " 'store show KEY --at WHEN', and write it to etcd with 'etcdctl put'"
+                "a shadow writes no keys to etcd; run 'store restore', 'store revert' or 'store console' as root, which"
+                    + " write them with your own credentials"
             );
         view.ClusterKeyspace.Writes.ThrowIfFailed();
     }

@@ -173,7 +173,13 @@ sealed class ObjectPlanner(
         new(
             versions.Key,
             ObjectAction.Create,
-            ObjectHistory.IsTerminating(versions.Current) ? ["waits until its deletion has finished"] : []
+            ObjectHistory.IsTerminating(versions.Current)
+                ?
+                [
+                    "waits until its deletion has finished",
+                    .. ObjectText.DeletionBlockers(KubernetesObject.Read(versions.Current!)),
+                ]
+                : []
         );
 
     async Task<PlannedObject> ForExistingAsync(ObjectVersions versions, JsonObject? resource)

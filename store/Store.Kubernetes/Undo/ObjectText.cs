@@ -28,4 +28,17 @@ public static class ObjectText
     public static string Reference(JsonNode? reference) =>
         $"{reference.Text("kind")} {(reference.Text("namespace") is { Length: > 0 } space ? space + "/" : "")}"
         + reference.Text("name");
+
+    /// <summary>Describes what keeps an object terminating. A Namespace reports on its contents.</summary>
+    internal static IEnumerable<string> DeletionBlockers(JsonNode? live) =>
+        live.Items("status", "conditions")
+            .Where(condition => live.Text("kind") == "Namespace" && condition.Text("status") == "True")
+            .Select(condition => condition.Text("message") ?? "")
+            .Concat(live.Items("metadata", "finalizers").Select(finalizer => $"finalizer {finalizer}"))
+            .Concat(
+                // Every Namespace has the finalizer "kubernetes", which the conditions explain.
+                live.Items("spec", "finalizers")
+                    .Where(finalizer => live.Text("kind") == "Namespace" && $"{finalizer}" != "kubernetes")
+                    .Select(finalizer => $"finalizer {finalizer}")
+            );
 }

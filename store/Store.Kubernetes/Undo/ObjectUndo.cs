@@ -28,33 +28,14 @@ public sealed class ObjectUndo(IObjectStorage connection, IUndoCommands commands
         CorrectAsync(plan, mayWrite: true, cancellation);
 
     /// <summary>
-    /// Moves the plan for one object back to before its last edit, if only Kubernetes has written the object since the
-    /// plan's revision. A controller updates the status right after most edits.
-    /// </summary>
-    public async Task<ObjectUndoPlan> BeforeLastEditAsync(ObjectUndoPlan plan, CancellationToken cancellation)
-    {
-        if (plan.Objects is not [{ Action: ObjectAction.Exists, Key: var key }])
-            return plan;
-        var edit = await new ObjectHistory(connection, cancellation)
-            .UpdatesAsync(key, plan.To.Revision)
-            .FirstOrDefaultAsync(
-                update =>
-                    KubernetesObject.Read(update.Before.Value) is { } before
-                    && KubernetesObject.Read(update.After.Value) is { } after
-                    && !ServerManagedFields.AreEquivalent(key, before, after),
-                cancellation
-            );
-        return edit is null
-            ? plan
-            : await PlanAsync(plan.Request with { To = new() { Revision = edit.Position.Revision - 1 } }, cancellation);
-    }
-
-    /// <summary>
     /// Applies a plan, and yields one result for each object with <see cref="PlannedObject.IsWrite"/>. After a failure
     /// or cancellation, a new plan for the same request and revision contains the remaining work.
     /// </summary>
-    public IAsyncEnumerable<ObjectResult> ApplyAsync(ObjectUndoPlan plan, CancellationToken cancellation) =>
-        new ObjectUndoRun(connection, commands, server, plan, cancellation).ApplyAsync();
+    public IAsyncEnumerable<ObjectResult> ApplyAsync(
+        ObjectUndoPlan plan,
+        UndoControl control,
+        CancellationToken cancellation
+    ) => new ObjectUndoRun(connection, commands, server, plan, control, cancellation).ApplyAsync();
 
     /// <param name="isCorrection">Whether selected objects may be missing, such as the hooks of an uninstall.</param>
     async Task<ObjectUndoPlan> ComputeAsync(
@@ -69,6 +50,16 @@ public sealed class ObjectUndo(IObjectStorage connection, IUndoCommands commands
         var history = new ObjectHistory(connection, cancellation);
         var names = new ResourceNames(server, history, prefix, cancellation);
         var filter = new ObjectFilter(request, await names.ResolveAsync(request.Resources, request.To), prefix);
+        if (request.SelectsPreviousVersion)
+        {
+            var key = filter.NamedObjects()[0];
+            var previous = await Edits.PreviousVersionAsync(
+                connection,
+                ObjectHistory.BytesOf(key),
+                ObjectText.Title(key)
+            );
+            request = request with { To = previous, SelectsPreviousVersion = false };
+        }
         var encrypted = new EncryptedValues(connection, server, cancellation);
         var selection = new ObjectSelection(connection, commands, history, encrypted, filter, cancellation);
         var selected = await selection.ReadAsync(request.To, requiresMatches: !isCorrection);

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Store.Kubernetes.Api;
 using Store.Kubernetes.Objects;
+using Store.Protocol;
 using Store.Protocol.History;
 using Store.State.History;
 
@@ -14,6 +15,9 @@ public sealed record ObjectUndoRequest
     /// that the request names, or else of <see cref="Namespace"/>, and <see cref="OnlyDeleted"/> is implied.
     /// </summary>
     public PointInTime? To { get; init; }
+
+    /// <summary>Whether to restore to just before the last edit of the one object that the request names.</summary>
+    public bool SelectsPreviousVersion { get; init; }
 
     /// <summary>The storage keys of individual objects.</summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
@@ -124,7 +128,39 @@ public sealed record ObjectUndoPlan(
 {
     /// <summary>The objects whose deletions determined <see cref="To"/>, if the request has no point in time.</summary>
     internal IReadOnlyList<KubernetesKey> Undone { get; init; } = [];
+
+    /// <summary>Returns the plan without some objects, and without the rebinding of their volumes.</summary>
+    /// <exception cref="ConfigurationException">A remaining object needs one of them.</exception>
+    public ObjectUndoPlan Without(IReadOnlySet<string> keys)
+    {
+        var isExcluded = Objects.ToLookup(planned =>
+            planned.IsWrite
+            && (keys.Contains($"{planned.Key}") || (planned.Claim is { } claim && keys.Contains($"{claim}")))
+        );
+        var written = isExcluded[false].Where(planned => planned.IsWrite).Select(planned => planned.Key).ToList();
+        foreach (
+            var excluded in isExcluded[true]
+                .Where(each => each.Claim is not null || (each.IsCreation && each.Key.Resource.IsContainer))
+        )
+            if (written.Find(key => key == excluded.Claim || key.Containers().Contains(excluded.Key)) is { } dependent)
+                throw new ConfigurationException(
+                    $"{ObjectText.Title(dependent)} needs {ObjectText.Title(excluded.Key)}; select both or neither"
+                );
+        return this with
+        {
+            Objects =
+            [
+                .. isExcluded[false],
+                .. isExcluded[true].Select(each => new PlannedObject(each.Key, ObjectAction.Skip, [])),
+            ],
+        };
+    }
 }
+
+/// <summary>Lets the user follow and stop a running restore.</summary>
+/// <param name="ReportWaitAsync">Receives an object that delays the restore, and the escaped reason.</param>
+/// <param name="Stop">Prevents further objects from being written. Those that were written are still completed.</param>
+public sealed record UndoControl(Func<KubernetesKey, string, Task> ReportWaitAsync, CancellationToken Stop);
 
 /// <summary>The result of writing one object.</summary>
 /// <param name="Error">The reason why the object was not restored, or <c>null</c> on success.</param>
@@ -135,4 +171,7 @@ public sealed record ObjectResult(PlannedObject Planned, string? Error, IReadOnl
 {
     /// <summary>Whether the object was not written, for a reason that only its decrypted value shows.</summary>
     public bool IsSkipped { get; init; }
+
+    /// <summary>Whether the object was not restored because the user stopped the restore.</summary>
+    public bool IsCanceled { get; init; }
 }

@@ -16,10 +16,11 @@ sealed class ObjectUndoRun(
     IUndoCommands commands,
     ApiServer server,
     ObjectUndoPlan plan,
+    UndoControl control,
     CancellationToken cancellation
 )
 {
-    readonly ObjectWriter writer = new(server, plan.Request, cancellation);
+    readonly ObjectWriter writer = new(server, plan.Request, control, cancellation);
     readonly ObjectHistory history = new(connection, cancellation);
     readonly EncryptedValues encrypted = new(connection, server, cancellation);
     readonly OwnerIndex owners = new(),
@@ -54,7 +55,10 @@ sealed class ObjectUndoRun(
             if (error is not null)
                 RecordFailure(planned);
             if (owned is [] || !ReferenceEquals(owned[^1].Planned, planned))
-                yield return Result(planned, error, notes);
+                yield return Result(planned, error, notes) with
+                {
+                    IsCanceled = error is not null && control.Stop.IsCancellationRequested,
+                };
         }
         foreach (var (planned, restored, notes) in owned.OrderBy(each => each.Planned.Action != ObjectAction.Adopt))
         {
@@ -70,6 +74,8 @@ sealed class ObjectUndoRun(
     /// <summary>Returns the reason for a failure, or <c>null</c>.</summary>
     async Task<string?> WriteAsync(PlannedObject planned, Ownership ownership, List<string> notes)
     {
+        if (control.Stop.IsCancellationRequested)
+            return "not attempted, because the restore was canceled";
         if (
             stopped.TryGetValue((planned.Claim ?? planned.Key).Namespace ?? "", out var cause)
             && (cause.Namespace is null || !ObjectUndoOrder.IsRestriction(planned.Key))

@@ -3,6 +3,8 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Store.Kubernetes.Api;
 using Store.Kubernetes.Objects;
+using Store.Protocol;
+using Store.State.History;
 
 namespace Store.Kubernetes.Undo;
 
@@ -12,15 +14,24 @@ namespace Store.Kubernetes.Undo;
 sealed record WriteOutcome(ApiResponse Response, bool IsOwn, string? Error);
 
 /// <summary>Creates and replaces single objects through the API server.</summary>
-sealed class ObjectWriter(ApiServer server, ObjectUndoRequest request, CancellationToken cancellation)
+sealed class ObjectWriter(
+    ApiServer server,
+    ObjectUndoRequest request,
+    UndoControl control,
+    CancellationToken cancellation
+)
 {
     /// <summary>How long the API server may take to serve a restored CRD. With several servers, it waits 5 s.</summary>
     static readonly TimeSpan EstablishTimeout = TimeSpan.FromSeconds(20);
 
     static readonly TimeSpan QuotaTimeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>Shorter waits are normal, and are not reported.</summary>
+    static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(1);
+
     readonly Stopwatch waited = new();
     ApiType? awaited;
+    (KubernetesKey Key, string Reason)? reported;
 
     public async Task<WriteOutcome> CreateAsync(EarlierObject restored, PlannedObject planned, List<string> notes)
     {
@@ -45,7 +56,7 @@ sealed class ObjectWriter(ApiServer server, ObjectUndoRequest request, Cancellat
             else if (
                 response.Status == HttpStatusCode.NotFound
                 && restored.Key.Resource.IsCustom
-                && await PauseAsync(EstablishTimeout, restored)
+                && await PauseAsync(EstablishTimeout, restored, "the API server does not serve its CRD yet")
             )
                 continue;
             else if (ServiceAddresses.RemoveRejected(restored, body, response) is { Count: > 0 } taken)
@@ -76,6 +87,7 @@ sealed class ObjectWriter(ApiServer server, ObjectUndoRequest request, Cancellat
     /// </summary>
     public async Task<string?> AwaitQuotaAsync(EarlierObject quota)
     {
+        const string reason = "it was written, but is not enforced yet; check that kube-controller-manager is running";
         for (var elapsed = Stopwatch.StartNew(); elapsed.Elapsed < QuotaTimeout; )
         {
             var live = await Retries.UpdateAsync(server, quota.Path, _ => null, cancellation);
@@ -83,9 +95,10 @@ sealed class ObjectWriter(ApiServer server, ObjectUndoRequest request, Cancellat
                 return live.Message;
             if (JsonNode.DeepEquals(live.Body.At("spec", "hard"), live.Body.At("status", "hard")))
                 return null;
-            await Task.Delay(Retries.Interval, cancellation);
+            if (!await DelayAsync(elapsed.Elapsed, quota.Key, reason))
+                break;
         }
-        return "it was written, but is not enforced yet; check that kube-controller-manager is running";
+        return reason;
     }
 
     /// <summary>Handles an object that is in the way. Returns <c>null</c> to attempt the creation again.</summary>
@@ -93,7 +106,7 @@ sealed class ObjectWriter(ApiServer server, ObjectUndoRequest request, Cancellat
     {
         var live = await server.GetAsync(restored.Path, cancellation);
         if (live.Status == HttpStatusCode.NotFound || live.Body.IsTerminating())
-            return await PauseAsync(request.Timeout, restored)
+            return await PauseAsync(request.Timeout, restored, StillTerminating(live.Body))
                 ? null
                 : new(live, IsOwn: false, StillTerminating(live.Body));
         if (!live.IsSuccess)
@@ -108,23 +121,29 @@ sealed class ObjectWriter(ApiServer server, ObjectUndoRequest request, Cancellat
     }
 
     /// <summary>Waits briefly, unless the restore has already waited that long for this resource type.</summary>
-    async Task<bool> PauseAsync(TimeSpan limit, EarlierObject restored)
+    async Task<bool> PauseAsync(TimeSpan limit, EarlierObject restored, string reason)
     {
         if (awaited != restored.Type)
             waited.Restart();
         awaited = restored.Type;
-        if (waited.Elapsed >= limit)
-            return false;
+        return waited.Elapsed < limit && await DelayAsync(waited.Elapsed, restored.Key, reason);
+    }
+
+    /// <summary>Reports each new reason once. Returns <c>false</c> if the user has stopped the restore.</summary>
+    async Task<bool> DelayAsync(TimeSpan elapsed, KubernetesKey key, string reason)
+    {
+        if (elapsed >= ReportDelay && reported != (key, reason))
+        {
+            reported = (key, reason);
+            await control.ReportWaitAsync(key, ControlCharacters.Escape(reason));
+        }
         await Task.Delay(Retries.Interval, cancellation);
-        return true;
+        return !control.Stop.IsCancellationRequested;
     }
 
     static string StillTerminating(JsonNode? live)
     {
-        var causes = live.Items("status", "conditions")
-            .Where(condition => live.Text("kind") == "Namespace" && condition.Text("status") == "True")
-            .Select(condition => condition.Text("message"))
-            .Concat(live.Items("metadata", "finalizers").Select(finalizer => $"finalizer {finalizer}"));
+        var causes = ObjectText.DeletionBlockers(live);
         return $"it is still terminating ({string.Join("; ", causes.DefaultIfEmpty("no cause is reported"))})";
     }
 

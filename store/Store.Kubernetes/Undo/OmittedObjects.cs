@@ -17,13 +17,18 @@ static class OmittedObjects
     /// Returns whether Kubernetes recreates the object, or it only records a past event or allocation.
     /// </summary>
     public static bool IsRuntimeState(KubernetesKey key, ByteString value) =>
+        IsRuntimeState(key, value, KubernetesObject.Read(value));
+
+    /// <inheritdoc cref="IsRuntimeState(KubernetesKey, ByteString)"/>
+    /// <param name="resource">The decoded value, or <c>null</c> if it cannot be decoded.</param>
+    public static bool IsRuntimeState(KubernetesKey key, ByteString value, JsonObject? resource) =>
         key.Resource.Directory switch
         {
             _ when key.Resource.IsRecord => true,
             "configmaps" when key.Name == "kube-root-ca.crt" => true,
             // Users also create these, so the plan must list those that it cannot read.
             "pods" or "services/endpoints" when KubernetesObject.IsEncrypted(value) => false,
-            _ => KubernetesObject.Read(value) is { } resource ? IsRecreated(key, resource) : key.Resource.IsEphemeral,
+            _ => resource is not null ? IsRecreated(key, resource) : key.Resource.IsEphemeral,
         };
 
     /// <summary>Extends <see cref="ReasonToSkip"/> with the reasons that only the history shows.</summary>

@@ -2,8 +2,7 @@
 import { html, useState } from './libraries.js';
 import { collect } from './api.js';
 import { shown } from './bytes.js';
-import { Diff } from './diff.js';
-import { readable } from './format.js';
+import { ChangeDiff } from './diff.js';
 import { Badge, Disclosure, Failure, Loading } from './parts.js';
 import { useQuery } from './query.js';
 
@@ -18,8 +17,6 @@ export const Reveal = ({ isRevealed, onChange }) => html`
     ${isRevealed ? 'Secret data is visible.' : 'Secret data is masked.'}
     <button type="button" onClick=${() => onChange(!isRevealed)}>${isRevealed ? 'Hide' : 'Reveal'}</button>
   </p>`;
-
-const textOf = side => side && readable(side.value).text;
 
 /**
  * Shows how a key differs between the revisions `from` and `to`, and loads the change unless it is passed in. Secret
@@ -36,14 +33,15 @@ export function KeyDiff({ name, from, to, change: known }) {
   const change = needsRequest ? !busy && value : known;
   return html`
     <${Failure} error=${error} />
+    ${known?.undo_obstacle && known.kind !== 'CREATED' && html`<p class="faint">${known.undo_obstacle}</p>`}
     ${from && (reveal || change?.masked) && html`<${Reveal} isRevealed=${reveal} onChange=${setReveal} />`}
-    ${change ? html`<${Diff} before=${textOf(change.before)} after=${textOf(change.after)} />`
+    ${change ? html`<${ChangeDiff} change=${change} />`
       : !error && html`<${Loading} />`}`;
 }
 
-export const Change = ({ change, from, to, action, isOpen, isPlanned }) => html`
-  <${Disclosure} kind="change" action=${action} isOpen=${isOpen}
+export const Change = ({ change, from, to, action }) => html`
+  <${Disclosure} kind="change" action=${action}
     summary=${html`
-      <${ChangeBadge} kind=${change.kind} isPlanned=${isPlanned} /><code>${shown(atob(change.key))}</code>`}>
+      <${ChangeBadge} kind=${change.kind} /><code>${shown(atob(change.key))}</code>`}>
     <${KeyDiff} name=${change.key} ...${{ change, from, to }} />
   <//>`;

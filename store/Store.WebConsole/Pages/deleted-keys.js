@@ -3,7 +3,6 @@ import { stream, syntax } from './api.js';
 
 /**
  * @typedef {{ key: string, range_end?: string }} KeyRange
- * @typedef {{ key: string, kind?: string }} Change
  * @typedef {object} Group A ChangeGroup of keys that are not Kubernetes objects.
  * @property {string} [prefix]
  * @property {{ deleted?: string }} counts
@@ -33,25 +32,4 @@ export async function findDeletedKeys(group, searched, signal) {
       if (change.kind === 'DELETED' && !(shallow && atob(change.key).includes('/', prefix_length)))
         keys.add(change.key);
   return { request: { key, range_end, to: from, only_deleted: true }, keys };
-}
-
-/**
- * Divides a plan at each key that is not selected, because a member restores whole ranges.
- * @param {Set<string>} keys The selected keys.
- * @returns {{ ranges: KeyRange[], select: (change: Change) => boolean }} `select` must receive every change of the
- *   plan, in key order. `ranges` then covers the selected changes and no others.
- */
-export function divider(keys) {
-  /** @type {KeyRange[]} */
-  const ranges = [];
-  let continuesRange = false;
-  /** @param {Change} change */
-  const select = ({ key }) => {
-    const isSelected = keys.has(key);
-    if (isSelected && !continuesRange) ranges.push({ key });
-    if (isSelected) ranges[ranges.length - 1].range_end = btoa(`${atob(key)}\0`);
-    continuesRange = isSelected;
-    return isSelected;
-  };
-  return { ranges, select };
 }

@@ -4,11 +4,11 @@ import { shown } from './bytes.js';
 import { ChangeBadge, KeyDiff } from './change.js';
 import { ago, count, plural, tally, time } from './format.js';
 import { Icon } from './icons.js';
+import { EditInGroup } from './last-edit.js';
 import { Badge, Disclosure, link } from './parts.js';
+import { mayChange } from './permissions.js';
 
 const KINDS_SHOWN = 5;
-/** The request for a command must fit into a URL. Without causes, the command selects the period of the group. */
-const MAX_CAUSES_LENGTH = 3000;
 
 export const total = ({ created = 0, changed = 0, deleted = 0 }) => Number(created) + Number(changed) + Number(deleted);
 
@@ -71,26 +71,18 @@ function detailsOf(group) {
     || (last - before > 1 ? `Up to revision ${count(last)}` : `Revision ${count(last)}`);
 }
 
-/** Selects only the causes. The restore finds their dependents, and leaves out members that only appear to be one. */
 function restoreObjects(group, undo) {
-  const { prefix, namespace, causes = [], restore_revision: revision } = group;
-  const { type, kubernetes, terminating, last_revision } = group;
-  const named = JSON.stringify(causes).length <= MAX_CAUSES_LENGTH ? causes : [];
-  const selection = {
-    ...(causes.length > 0 && { keys: causes.map(({ key }) => key) }),
-    group: {
-      ...{ type, kubernetes, terminating, prefix, namespace, last_revision },
-      causes: named,
-      restore_revision: revision,
-    },
-  };
-  const title = isNamespaceDeletion(group) ? `Restore namespace ${namespace}` : 'Restore deleted objects';
-  undo.restoreObjects(title, { prefix, namespace, ...selection, revision, only_deleted: true });
+  const title = isNamespaceDeletion(group) ? `Restore namespace ${group.namespace}` : 'Restore deleted objects';
+  undo.restoreObjects(title, { group });
 }
+
+/** Objects are restored through the Kubernetes API server, which has its own permissions. */
+export const mayRestore = ({ kubernetes, members = [] }) =>
+  kubernetes || members.every(({ key }) => mayChange({ key }));
 
 function Action({ group, undo, place }) {
   if (isDeletion(group) && isPending(group))
-    return html`
+    return mayRestore(group) && html`
       <button type="button" class=${isNamespaceDeletion(group) ? 'main' : ''}
         onClick=${() => (group.kubernetes ? restoreObjects(group, undo) : undo.restoreDeletion(group, place))}>
         Restore
@@ -98,39 +90,38 @@ function Action({ group, undo, place }) {
   return isNamespaceDeletion(group) && html`<${Badge} level="ok">exists again<//>`;
 }
 
-function Members({ group, undo }) {
+function Members({ group, undo, isNetEffect }) {
   const { members = [], resources = [], kubernetes, restore_revision: from, last_revision: to } = group;
   const kinds = Object.fromEntries(resources.map(({ resource, kind }) => [resource, kind || resource]));
-  const isRestorable = group.type !== 'HEARTBEATS' && !isNamespaceDeletion(group);
   const nameOf = ({ key, name, namespace }) =>
     name === undefined ? shown(atob(key)) : namespace && namespace !== group.namespace ? `${namespace}/${name}` : name;
-  const row = member => {
-    // The net effect of a creation would hide a later edit, so the latest update is shown instead.
-    const isEdited = member.created_then_changed;
-    const [kind, before] = isEdited ? ['CHANGED', String(member.revision - 1)] : [member.kind ?? 'CHANGED', from];
-    return html`
-      <${Disclosure} key=${member.key} kind="change" isOpen=${members.length === 1}
-        action=${isRestorable && undo.button({ key: member.key, kind, kubernetes }, before)} summary=${html`
-          ${isEdited ? html`<${Badge} level="warning">created, then changed<//>`
-            : html`<${ChangeBadge} kind=${kind} />`}
-          ${kubernetes && html`<span class="kind">${kinds[member.resource] ?? member.resource}</span>`}
-          <code>${nameOf(member)}</code>`}>
-        <p class="bar faint">
-          ${isEdited && html`<span>The diff shows its last change in this group.</span>`}
-          <a class="button" href=${link('changes', atob(member.key), { view: 'revisions', only: 'key' })}>
-            Show each change
-          </a>
-        </p>
-        <${KeyDiff} name=${member.key} from=${before} to=${member.revision ?? to} />
-      <//>`;
-  };
+  const row = member => html`
+    <${Disclosure} key=${member.key} kind="change" isOpen=${members.length === 1} summary=${html`
+      ${member.created_then_changed ? html`<${Badge} level="warning">created, then changed<//>`
+        : html`<${ChangeBadge} kind=${member.kind ?? 'CHANGED'} />`}
+      ${kubernetes && html`<span class="kind">${kinds[member.resource] ?? member.resource}</span>`}
+      <code>${nameOf(member)}</code>`}>
+      ${isNetEffect ? html`
+        <p class="bar">${!isNamespaceDeletion(group) && undo.button({ ...member, kubernetes }, from, '')}</p>
+        <${KeyDiff} name=${member.key} from=${from} to=${to} />` : html`
+      <${EditInGroup} name=${member.key} after=${from} until=${member.revision ?? to}
+        undo=${isNamespaceDeletion(group) ? undefined : undo}>
+        <a class="button" href=${link('changes', atob(member.key), { view: 'revisions', only: 'key' })}>
+          Show each change
+        </a>
+      <//>`}
+    <//>`;
   const hidden = total(group.counts) - members.length;
   return html`
     <div class="list">${members.map(row)}</div>
-    ${hidden > 0 && html`<p class="faint">And ${count(hidden)} more. Filter by prefix to see them.</p>`}`;
+    ${hidden > 0 && html`
+      <p class="faint">
+        And ${count(hidden)} more. To see them, filter by prefix${isNamespaceDeletion(group) && ' and show heartbeats'}.
+      </p>`}`;
 }
 
-export function Group({ group, undo, place }) {
+/** With `isNetEffect`, the group compares the two ends of a gap, whose single changes are unknown. */
+export function Group({ group, undo, place, isNetEffect }) {
   const icon = group.type === 'HEARTBEATS' ? 'overview' : isDeletion(group) ? 'deleted' : verbOf(group);
   const summary = html`
     <span class="avatar ${isDeletion(group) ? 'critical' : ''}"><${Icon} name=${icon} /></span>
@@ -139,6 +130,6 @@ export function Group({ group, undo, place }) {
   return html`
     <${Disclosure} kind="group" summary=${summary}
       action=${html`<span class="action"><${Action} ...${{ group, undo, place }} /></span>`}>
-      <${Members} group=${group} undo=${undo} />
+      <${Members} ...${{ group, undo, isNetEffect }} />
     <//>`;
 }

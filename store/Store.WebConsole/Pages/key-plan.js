@@ -1,56 +1,29 @@
 // Plans and applies restores that write keys directly. Kubernetes objects are restored in object-plan.js.
-import { html, useState } from './libraries.js';
+import { html, useMemo, useRef, useState } from './libraries.js';
 import { ABORTED, stream } from './api.js';
 import { rangeContains, shown } from './bytes.js';
-import { Change } from './change.js';
-import { divider, findDeletedKeys } from './deleted-keys.js';
-import { count, plural } from './format.js';
-import { Dialog, Failure, Loading, Notice, link } from './parts.js';
+import { ChangeBadge, KeyDiff } from './change.js';
+import { count, plural, time } from './format.js';
+import { callsFor, check, readChange, readDeletionPlan, readPlan } from './key-undo.js';
+import { Dialog, Disclosure, Failure, Loading, Notice, link } from './parts.js';
+import { PlanRows } from './plan-rows.js';
 import { useQuery } from './query.js';
-import { ReadOnly, useStandby } from './standby.js';
 
-const SHOWN = 200;
+const nameOf = ({ key }) => shown(atob(key));
 
-/**
- * Sends restore or revert requests, including dry runs. If a request fails, the error lists the revisions already
- * written. The plan contains only the changes that `select` accepts.
- */
-async function sendRequests(path, requests, signal, select = () => true) {
-  const plan = { changes: [], planned: 0, totals: {}, kept: [], written: [] };
-  try {
-    for (const request of requests)
-      for await (const message of stream(path, request, signal)) {
-        const { header, to, totals = {}, kept = [], revisions = [] } = message;
-        const changes = message.changes?.filter(select) ?? [];
-        plan.planned += changes.length;
-        plan.revision ??= header?.revision;
-        plan.to ??= to;
-        plan.changes.push(...changes.slice(0, SHOWN - plan.changes.length));
-        plan.hasObjects ||= changes.some(change => change.kubernetes);
-        for (const name in totals) plan.totals[name] = Number(plan.totals[name] ?? 0) + Number(totals[name]);
-        plan.kept.push(...kept);
-        plan.written.push(...revisions);
-      }
-    return plan;
-  } catch (error) {
-    throw Object.assign(error, { written: plan.written });
-  }
+function LoadedDiff({ row }) {
+  const { value, error, busy } = useQuery(signal => readChange(row, signal), [row]);
+  return busy ? html`<${Loading} />`
+    : error ? html`<${Failure} error=${error} />`
+    : value ? html`<${KeyDiff} name=${row.key} change=${value} />`
+    : html`<p class="faint">This key no longer needs to be written.</p>`;
 }
 
-const dryRun = request => ({ ...request, dry_run: true, yaml: true });
-
-/** Returns the plan of some requests, and the requests that apply it. */
-const planRequests = async (path, requests, signal) =>
-  ({ ...(await sendRequests(path, requests.map(dryRun), signal)), requests });
-
-/** Returns the plan that undoes one group of deletions, and the requests that apply it. */
-async function planDeletion(path, { group, searched }, signal) {
-  const { request, keys } = await findDeletedKeys(group, searched, signal);
-  const { ranges, select } = divider(keys);
-  const plan = await sendRequests(path, [dryRun(request)], signal, select);
-  const requests = ranges.map(range => ({ ...request, ...range }));
-  return { ...plan, totals: { ...plan.totals, recreated: plan.planned }, requests };
-}
+const Row = ({ row, isOpen }) => html`
+  <${Disclosure} kind="change" isOpen=${isOpen}
+    summary=${html`<${ChangeBadge} kind=${row.kind} isPlanned /><code>${nameOf(row)}</code>`}>
+    ${row.change ? html`<${KeyDiff} name=${row.key} change=${row.change} />` : html`<${LoadedDiff} row=${row} />`}
+  <//>`;
 
 /** Lists the keys that the restore leaves unchanged, and why. */
 function Kept({ kept, all, onRevert }) {
@@ -68,16 +41,23 @@ function Kept({ kept, all, onRevert }) {
 }
 
 /** Summarizes which keys will be written and which will be skipped. */
-function Plan({ totals: { recreated, changed, deleted, kept: all, leased, ephemeral }, kept, onRevert }) {
+function Plan({ totals: { kept: all, leased, ephemeral }, kept, rows, parts, to, selected, onRevert }) {
+  const { CREATED: recreated, CHANGED: changed, DELETED: deleted } = Object.groupBy(selected, row => row.kind);
   const describe = (...parts) =>
     parts.filter(([number]) => Number(number)).map(([number, verb]) => `${verb} ${plural(number, 'key')}`).join(', ');
-  const written = describe([recreated, 'restore'], [changed, 'change'], [deleted, 'delete']);
+  const written = describe([recreated?.length, 'restore'], [changed?.length, 'change'], [deleted?.length, 'delete']);
   const left = [
     [leased, 'is attached to a lease and is skipped', 'are attached to leases and are skipped'],
     [ephemeral, 'is skipped because Kubernetes recreates it', 'are skipped because Kubernetes recreates them'],
   ].filter(([number]) => Number(number));
   return html`
-    <p><strong>${written ? `This will ${written}.` : 'There is nothing to write.'}</strong></p>
+    <p>
+      <strong>
+        ${written ? `This will ${written}.` : rows.length ? 'No key is selected.' : 'There is nothing to write.'}
+      </strong>
+      ${written && parts.length === 1
+        && ` The result is as of revision ${count(to.revision)}${to.time_ms ? ` (${time(to.time_ms)})` : ''}.`}
+    </p>
     <${Kept} kept=${kept} all=${Number(all ?? 0)} onRevert=${onRevert} />
     ${left.map(([number, one, many]) => html`<p>${plural(number, `key ${one}`, `keys ${many}`)}.</p>`)}`;
 }
@@ -96,60 +76,79 @@ export const ObjectsNotice = () => html`
  */
 export function KeyPlanDialog({ title, path, requests, deletion, below, onClose, onDone, onRevert }) {
   const [state, setState] = useState({ written: [] });
+  const [excluded, setExcluded] = useState(new Set());
+  const stop = useRef();
   const plan = useQuery(
-    signal => (deletion ? planDeletion(path, deletion, signal) : planRequests(path, requests, signal)),
+    signal =>
+      deletion ? readDeletionPlan(deletion, signal) : readPlan(requests.map(request => ({ path, request })), signal),
     [],
   );
-  const standby = useStandby();
-  const { totals = {}, changes = [], planned, hasObjects } = plan.value ?? {};
-  const isEmpty = !['recreated', 'changed', 'deleted'].some(name => totals[name]);
+  const current = plan.busy ? undefined : plan.value;
+  const { rows = [] } = current ?? {};
+  const selected = useMemo(() => rows.filter(row => !excluded.has(row.key)), [current, excluded]);
+  const hasObjects = selected.some(row => row.isObject);
+  const isEdited = selected.length < rows.length;
+  // The store decides whether the whole plan can be written. An edited plan is checked when it is applied.
+  const checked = useQuery(
+    async signal => current && !rows.some(row => row.isObject) && check(await callsFor(current, rows, signal), signal),
+    [current],
+  );
+  const obstacle = !isEdited && checked.error?.code !== ABORTED && checked.error;
 
   const write = async () => {
-    setState({ ...state, busy: true });
-    const { revision, to } = plan.value;
-    const confirmed = plan.value.requests.map(request => ({
-      ...request,
-      planned_revision: revision,
-      ...(to && request.to && { to: { revision: to.revision } }),
-    }));
+    const { signal } = (stop.current = new AbortController());
+    const fresh = [];
     try {
-      onDone([...state.written, ...(await sendRequests(path, confirmed)).written]);
+      setState({ written: state.written, progress: { done: 0 } });
+      const calls = await callsFor(current, selected, signal);
+      if (isEdited && calls.length > 1) await check(calls, signal);
+      // A call is never aborted, because the revision that it wrote would then be unknown.
+      for (const [done, call] of calls.entries()) {
+        signal.throwIfAborted();
+        setState({ written: state.written, progress: { done, all: calls.length } });
+        for await (const { revisions = [] } of stream(call.path, call.request)) fresh.push(...revisions);
+      }
+      onDone([...state.written, ...fresh]);
       onClose();
     } catch (error) {
-      const written = [...state.written, ...error.written];
-      const part = error.written.length
-        ? `Only some of the changes were written, as ${revisionsOf(error.written)}.`
+      const written = [...state.written, ...fresh];
+      const part = fresh.length
+        ? `Only some of the changes were written, as ${revisionsOf(fresh)}.`
         : 'Nothing was written.';
       if (written.length) onDone(written);
-      if (error.code !== ABORTED) return setState({ written, error, note: error.written.length > 0 && part });
-      setState({ written, note: `Keys changed after the plan was computed. ${part} Review the new plan below.` });
-      plan.reload();
+      if (signal.aborted) setState({ written, note: `The restore was stopped. ${part}` });
+      else if (error.code !== ABORTED) setState({ written, error, note: fresh.length > 0 && part });
+      else setState({ written, note: `Keys changed after the plan was computed. ${part} Review the new plan below.` });
+      if (fresh.length > 0 || error.code === ABORTED) plan.reload();
     }
   };
 
-  const isBlocked = plan.busy || plan.error || isEmpty || state.busy;
+  const { progress } = state;
+  const isBlocked = selected.length === 0 || !!progress || (checked.busy && !isEdited);
   return html`
     <${Dialog} title=${title} onClose=${onClose}>
-      <${Failure} error=${plan.error ?? state.error} />
+      <${Failure} error=${plan.error ?? state.error ?? obstacle} />
       ${state.note && html`<${Notice} level="warning">${state.note}<//>`}
       ${plan.busy ? html`<${Loading}>Computing the plan<//>`
         : hasObjects ? html`<${ObjectsNotice} />`
-        : standby ? html`<${ReadOnly} standby=${standby} />`
-        : plan.value && html`<${Plan} ...${plan.value} onRevert=${onRevert} />`}
-      ${below && changes.some(change => !rangeContains(below.fields, atob(change.key))) && html`
+        : current && !obstacle && html`<${Plan} ...${current} selected=${selected} onRevert=${onRevert} />`}
+      ${below && selected.some(row => !rangeContains(below.fields, atob(row.key))) && html`
         <${Notice} level="warning">
-          This revision also changed keys outside <code>${shown(below.name)}</code>. Those changes will be undone too.
+          This revision also changed keys outside <code>${shown(below.name)}</code>. Those changes will be undone too,
+          unless you deselect them.
         <//>`}
-      ${planned > changes.length && html`
-        <p class="faint">Showing the first ${changes.length} of ${count(planned)} changes.</p>`}
-      <div class="list">
-        ${changes.map(change => html`
-          <${Change} key=${change.key} change=${change} isPlanned isOpen=${changes.length === 1} />`)}
-      </div>
+      <${PlanRows} ...${{ rows, nameOf, excluded }} onChange=${progress ? undefined : setExcluded}
+        render=${row => html`<${Row} row=${row} isOpen=${rows.length === 1} />`} />
       <div class="actions">
-        <button type="button" onClick=${onClose}>Cancel</button>
-        ${!hasObjects && !standby && html`
-          <button type="button" class="main" disabled=${isBlocked} onClick=${write}>Apply changes</button>`}
+        ${progress ? html`
+          <span role="status">Writing${progress.all > 1 && ` part ${progress.done + 1} of ${progress.all}`}</span>
+          <button type="button" onClick=${() => stop.current.abort()}>Stop</button>` : html`
+          ${current && checked.busy ? html`<span role="status">Checking whether this can be written</span>`
+            : rows.length > 1 && html`<span>${count(selected.length)} of ${count(rows.length)} selected</span>`}
+          <button type="button" onClick=${onClose}>Cancel</button>`}
+        ${plan.error ? html`<button type="button" class="main" onClick=${plan.reload}>Plan again</button>`
+          : !hasObjects && !obstacle && html`
+            <button type="button" class="main" disabled=${isBlocked} onClick=${write}>Apply changes</button>`}
       </div>
     <//>`;
 }

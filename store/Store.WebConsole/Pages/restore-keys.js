@@ -2,9 +2,11 @@ import { html, useState } from './libraries.js';
 import { stream } from './api.js';
 import { Change } from './change.js';
 import { count, time } from './format.js';
-import { titleOf } from './groups.js';
+import { mayRestore, titleOf } from './groups.js';
 import { ObjectsNotice } from './key-plan.js';
+import { ObjectPlan } from './object-plan.js';
 import { Card, Check, Failure, Loading } from './parts.js';
+import { mayChange } from './permissions.js';
 import { useQuery } from './query.js';
 import { useUndo } from './undo.js';
 
@@ -22,19 +24,30 @@ async function compare(fields, from, signal) {
   return found;
 }
 
-/** Restores the keys of one deletion. `onWiden` selects everything that has changed since then instead. */
+const NOT_PERMITTED = html`<p class="faint">Restoring requires permission to write all of these keys.</p>`;
+
+/** Undoes one deletion. `onWiden` selects everything that has changed since then instead. */
 export function RestoreDeletion({ group, place, proxy, onDone, onWiden }) {
   const undo = useUndo(proxy, onDone);
+  // A plan is computed again when its scope changes, as the group does once it is undone.
+  const [scope] = useState({ group });
+  const widen = html`<button type="button" onClick=${onWiden}>Show all changes since then</button>`;
+  if (group.kubernetes)
+    return html`
+      <${Card} title="3. Review and restore" action=${widen}>
+        <${ObjectPlan} scope=${scope} proxy=${proxy} onDone=${onDone} />
+      <//>`;
   return html`
     ${undo.view}
     <${Card} title="3. Review and restore">
       <p><strong>${titleOf(group)}</strong> ${time(group.first_time_ms)}</p>
       <p>Only this deletion is undone. Other deletions and changes remain.</p>
       <div class="actions">
-        <button type="button" onClick=${onWiden}>Show all changes since then</button>
-        <button type="button" class="main" onClick=${() => undo.restoreDeletion(group, place)}>
-          Restore deleted keys
-        </button>
+        ${widen}
+        ${mayRestore(group) ? html`
+          <button type="button" class="main" onClick=${() => undo.restoreDeletion(group, place)}>
+            Restore deleted keys
+          </button>` : NOT_PERMITTED}
       </div>
     <//>`;
 }
@@ -67,8 +80,9 @@ export function RestoreKeys({ place, fallBackIfDenied, point, proxy, onDone }) {
               action=${undo.button(change, from.revision)} />`)}
         </div>
         ${changes.length === SHOWN && html`
-          <p class="faint">Showing the first ${SHOWN} changes. Use a more specific prefix to see the others.</p>`}
-        ${!value.hasObjects && changes.length > 0 && html`
+          <p class="faint">Showing the first ${SHOWN} changes. The plan of a restore lists all of them.</p>`}
+        ${!value.hasObjects && changes.length > 0 && !mayChange(place.fields) && NOT_PERMITTED}
+        ${!value.hasObjects && changes.length > 0 && mayChange(place.fields) && html`
           <div class="actions">
             <${Check} value=${deleteNew} onChange=${setDeleteNew}>Delete keys created since then<//>
             <button type="button" onClick=${restore('Restore all', { delete_new: deleteNew })}>Restore all</button>

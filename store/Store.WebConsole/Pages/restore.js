@@ -1,11 +1,12 @@
-import { html, useState } from './libraries.js';
+import { html, useRef, useState } from './libraries.js';
+import { updateAddress } from './address.js';
 import { collect } from './api.js';
 import { shown } from './bytes.js';
 import { notableDeletions } from './deletions.js';
 import { time } from './format.js';
 import { idOf, isPending, titleOf } from './groups.js';
 import { ObjectPlan } from './object-plan.js';
-import { Card, Check, Empty, Failure, Heading, Loading, Notice, Switch } from './parts.js';
+import { Card, Check, Empty, Failure, Heading, Loading, Switch } from './parts.js';
 import { parsePointInTime, timeOf } from './point-in-time.js';
 import { useQuery } from './query.js';
 import { useReadableRange } from './ranges.js';
@@ -52,13 +53,16 @@ const NamespaceFields = ({ prefixes, namespaces, prefix, namespace, onChange }) 
 /** Restores a Kubernetes namespace or a key prefix to a point in time. */
 export function Restore({ path, parameters, user, proxy }) {
   const { place, setPrefix, fallBackIfDenied, choice } = useReadableRange(user, path);
-  const [form, setForm] = useState({ namespace: '', to: '', ...parameters });
-  // The deletion of keys that a shortcut has selected. It applies until the user selects anything else.
-  const [picked, setPicked] = useState(null);
-  const deletion = picked?.place === place && picked.group;
-  const update = fields => (setPicked(null), setForm(before => ({ ...before, ...fields })));
+  const form = { namespace: '', to: '', ...parameters };
+  // The parameter `deletion` is the shortcut that is selected. It applies until the user selects anything else.
+  const update = fields => updateAddress({ deletion: '', ...fields });
   const found = useQuery(signal => findKubernetes(place.fields, signal).catch(fallBackIfDenied), [place]);
   const deletions = useQuery(signal => notableDeletions(place.fields, signal), [place]);
+  // A deletion leaves the list once it is undone, and its result must stay on the page.
+  const picked = useRef();
+  const deletion = (picked.current = [...(deletions.value ?? []), picked.current].find(
+    group => group && idOf(group) === form.deletion,
+  ));
   const { prefixes = [], namespaces = [] } = found.value ?? {};
   const prefix = prefixes.includes(form.prefix) ? form.prefix : prefixes[0];
   const mode = prefix ? (form.mode ?? (form.namespace || !path ? 'namespace' : 'keys')) : 'keys';
@@ -66,11 +70,9 @@ export function Restore({ path, parameters, user, proxy }) {
   const point = (!parsed.busy && parsed.value) || undefined;
   const pickBefore = group => {
     const { kubernetes, namespace, restore_revision: to, first_time_ms: at, prefix: own } = group;
-    update({ to, at, ...(kubernetes && namespace ? { mode: 'namespace', namespace, prefix: own } : { mode: 'keys' }) });
-    if (!kubernetes) setPicked({ group, place });
+    const scope = kubernetes && namespace ? { mode: 'namespace', namespace, prefix: own } : { mode: 'keys' };
+    update({ to, at, ...scope, deletion: idOf(group) });
   };
-  const isPicked = group =>
-    group.kubernetes ? !deletion && form.to === group.restore_revision : !!deletion && idOf(deletion) === idOf(group);
   const shared = { point, proxy, onDone: deletions.reload };
   if (!found.value && !found.error) return html`<${Heading} title="Restore" /><${Loading} />`;
   return html`
@@ -100,7 +102,7 @@ export function Restore({ path, parameters, user, proxy }) {
           key=${form.to} defaultValue=${form.to}
           onChange=${({ target }) => update({ to: target.value, at: undefined })} />
         ${deletions.value?.filter(isPending).map(group => html`
-          <button type="button" aria-pressed=${isPicked(group)} onClick=${() => pickBefore(group)}>
+          <button type="button" aria-pressed=${group === deletion} onClick=${() => pickBefore(group)}>
             Before: ${titleOf(group)} <small>${time(group.first_time_ms)}</small>
           </button>`)}
       </div>
@@ -108,7 +110,13 @@ export function Restore({ path, parameters, user, proxy }) {
     <//>
     ${deletion
       ? html`<${RestoreDeletion} key=${idOf(deletion)} group=${deletion} place=${place} ...${shared}
-        onWiden=${() => setPicked(null)} />`
+        onWiden=${() => update({})} />`
+      : form.deletion && deletions.busy ? html`<${Loading} />`
+      : form.deletion ? html`
+        <${Failure} error=${deletions.error} />
+        <${Card} title="3. Review and restore">
+          <${Empty}>That deletion is no longer listed. Pick a point in time to see a plan.<//>
+        <//>`
       : point && mode === 'keys' ? html`<${RestoreKeys} ...${{ place, fallBackIfDenied }} ...${shared} />`
       : point && form.namespace
         ? html`<${RestoreNamespace} prefix=${prefix} namespace=${form.namespace} ...${shared} />`

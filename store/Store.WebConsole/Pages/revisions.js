@@ -3,6 +3,7 @@ import { collect } from './api.js';
 import { Change } from './change.js';
 import { count, plural, time } from './format.js';
 import { Card, Empty, Failure, Loading } from './parts.js';
+import { mayChange } from './permissions.js';
 import { useQuery } from './query.js';
 import { useUndo } from './undo.js';
 
@@ -33,6 +34,8 @@ function Revision({ changes, isTruncated, undo, place }) {
   const { position: { revision }, time_ms: written } = changes[0];
   const hidden = isOpen ? 0 : Math.max(0, changes.length - SHOWN);
   const from = String(revision - 1);
+  const canUndo = changes.every(({ key, kubernetes }) => !kubernetes && mayChange({ key }))
+    && changes.some(change => !change.undo_obstacle);
   return html`
     <div class="revision">
       <div class="bar">
@@ -41,12 +44,12 @@ function Revision({ changes, isTruncated, undo, place }) {
           ${time(written)}
           ${changes.length > SHOWN && `, ${plural(changes.length, 'key')}${isTruncated ? ' and more' : ''}`}
         </small>
-        ${!changes.some(change => change.kubernetes) && html`
+        ${canUndo && html`
           <button type="button" class="end" onClick=${() => undo.revert([revision], place)}>Undo</button>`}
       </div>
       ${changes.slice(0, changes.length - hidden).map(change => html`
         <${Change} key=${change.key} change=${change} from=${from} to=${revision}
-          action=${change.kubernetes && !change.heartbeat && undo.button(change, from)} />`)}
+          action=${change.kubernetes && undo.button(change, from)} />`)}
       ${hidden > 0 && html`
         <button type="button" class="quiet" onClick=${() => setIsOpen(true)}>Show ${count(hidden)} more</button>`}
     </div>`;

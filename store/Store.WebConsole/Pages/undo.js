@@ -1,8 +1,10 @@
 import { html, useState } from './libraries.js';
 import { shown } from './bytes.js';
+import { count } from './format.js';
 import { KeyPlanDialog, Written } from './key-plan.js';
 import { ObjectPlan } from './object-plan.js';
 import { Dialog } from './parts.js';
+import { mayChange } from './permissions.js';
 
 /** The label of the button that reverses one kind of change. */
 const UNDO_LABELS = { CREATED: 'Delete key', CHANGED: 'Restore old value', DELETED: 'Restore key' };
@@ -22,13 +24,15 @@ export function useUndo(proxy, onChanged) {
     setDialog({ title: 'Restore deleted keys', path: 'history/restore', deletion: { group, searched: place.fields } });
   const restoreObjects = (title, scope) => setDialog({ title, scope });
 
-  /** Returns the button that restores one key to a revision. An object that was created is deleted with kubectl. */
-  const button = ({ key, kind, kubernetes, isLast }, revision, style = 'quiet') => {
-    if (kubernetes && kind === 'CREATED') return null;
-    const label = (kubernetes ? OBJECT_LABELS : UNDO_LABELS)[kind];
+  /** Returns the button that reverses a change by restoring one key to a revision, unless the store rules that out. */
+  const button = ({ key, kind, kubernetes, position, undo_obstacle: obstacle }, revision, style = 'quiet') => {
+    if (obstacle) return style === 'main' && html`<p class="faint">${obstacle}</p>`;
+    const isOlder = kubernetes && kind === 'CHANGED' && position?.revision - revision !== 1;
+    const label = isOlder ? `Restore revision ${count(revision)}` : (kubernetes ? OBJECT_LABELS : UNDO_LABELS)[kind];
+    if (!label || (!kubernetes && !mayChange({ key }))) return null;
     const title = `${label}: ${shown(atob(key))}`;
     const open = kubernetes
-      ? () => restoreObjects(title, { keys: [key], revision, last_edit: isLast })
+      ? () => restoreObjects(title, { keys: [key], revision })
       : () => restoreKeys(title, { key, to: { revision }, delete_new: true });
     return html`<button type="button" class=${style} onClick=${open}>${label}</button>`;
   };

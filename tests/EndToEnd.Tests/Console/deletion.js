@@ -28,7 +28,7 @@ run(async ({ page, click, go, gone, shows, text }) => {
   await click('Restore deleted keys');
   await shows('This will');
   assert.match(await text(), /This will restore 210 keys\./);
-  assert.match(await text(), /Showing the first 200 of 210 changes/);
+  assert.match(await text(), /1 to 200 of 210/);
   await click('Apply changes');
   await shows('Written as revisions');
   assert.deepEqual(await keysIn('/shop'), items);
@@ -41,7 +41,6 @@ run(async ({ page, click, go, gone, shows, text }) => {
   await click('Restore', '.group:has([aria-expanded=true]) .action');
   await shows('This will');
   assert.match(await text(), /This will restore 2 keys\./);
-  assert.doesNotMatch(await text(), /Showing the first/);
   await click('Apply changes');
   await gone('dialog');
   assert.deepEqual(await keysIn(''), ['/a', ...items, '/z']);

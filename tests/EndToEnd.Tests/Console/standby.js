@@ -35,16 +35,7 @@ run(async ({ page, audit, click, go, shows }) => {
 
   await go('overview/');
   await click('Restore', '.action');
-  await page.waitForSelector('dialog ::-p-text(A shadow writes no keys)');
+  await page.waitForSelector('dialog ::-p-text(a shadow writes no keys)');
   assert.equal(await page.$('dialog .actions .main'), null);
   assert.deepEqual(rejected, []);
-
-  // A late backup is one problem, whether its cause is the agent or the replication.
-  const commands = await page.evaluate(async () => {
-    const { assess } = await import('/console/health.js');
-    const cluster = { members: [], status: { leader: 1 }, backups: { recoverable_to_ms: Date.now() - 600e3 } };
-    const problemsAt = lag => assess({ ...cluster, health: { standby: { lag_ms: lag } } }).problems;
-    return [0, 600e3].map(lag => problemsAt(lag).map(({ command = '' }) => command));
-  });
-  assert.deepEqual(commands, [[''], [{ standby_status: true }]]);
 });

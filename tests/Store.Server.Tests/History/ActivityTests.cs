@@ -44,9 +44,9 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
             (GroupType.NamespaceDeletion, Bytes("/a/"), "shop", before, last, false),
             (group.Type, group.Prefix, group.Namespace, group.RestoreRevision, group.LastRevision, group.Terminating)
         );
-        Assert.Equal((6, 5), (group.Counts.Deleted, group.Restorable));
+        Assert.Equal((7, 5), (group.Counts.Deleted, group.Restorable));
         Assert.Equal(
-            ["2 ConfigMap", "1 Deployment", "1 Thing", "1 Namespace", "1 Pod"],
+            ["2 ConfigMap", "1 Deployment", "1 Thing", "1 Namespace", "1 Pod", "1 Lease"],
             group.Resources.Select(each => $"{each.Counts.Deleted} {each.Kind}")
         );
         Assert.Equal((Bytes("/a/configmaps/shop/a"), "a"), (group.Members[0].Key, group.Members[0].Name));
@@ -78,9 +78,8 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
     public async Task Each_group_of_deletions_restores_the_versions_that_were_deleted(string name, string directory)
     {
         var tenant = await member.Cluster.CreateTenantAsync($"versions-of-{name}");
-        await tenant.PutManyAsync([directory + "a", directory + "b", directory + "edited"], ConfigMap);
-        var first = await tenant.RemoveAsync(directory + "a");
-        await tenant.RemoveAsync(directory + "b");
+        await tenant.PutManyAsync([directory + "a1", directory + "a2", directory + "edited"], ConfigMap);
+        var first = await tenant.RemoveAsync(directory + "a", isPrefix: true);
         var edit = await tenant.PutAsync(directory + "edited", Json("v1", "ConfigMap", "\"data\":{}"));
         await tenant.RemoveAsync(directory + "edited");
         var creation = await tenant.PutAsync(directory + "new", ConfigMap);

@@ -110,7 +110,8 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         foreach (var command in new[] { "restore a/ --at 3", "revert 5" })
         {
             string[] arguments = [.. command.Split(' '), "--user=viewer:secret"];
-            Assert.Equal(0, (await RunProcessAsync("", [.. arguments, "--dry-run"])).Item1);
+            var (predicted, plan, _) = await RunProcessAsync("", [.. arguments, "--dry-run"]);
+            Assert.Equal((1, true), (predicted, plan.Contains("a/", StringComparison.Ordinal)));
             var (code, output, _) = await RunProcessAsync("y\n", arguments);
             Assert.Equal((1, ""), (code, output));
         }

@@ -67,6 +67,7 @@ public sealed class ConsoleCommandTests(ConsoleCommandTests.Member member) : ICl
             "/local/info",
             "/local/restore/plan",
             "/local/restore/apply",
+            "/local/restore/cancel",
         ];
         foreach (var path in paths)
             Assert.Equal(HttpStatusCode.Forbidden, (await console.PostAsync(path)).Status);
