@@ -49,6 +49,7 @@ public static class DisplayValues
             var second = Convert(change.After, before, "after", display);
             change.Kubernetes = first.IsObject || second.IsObject;
             change.Masked = first.IsMasked || second.IsMasked;
+            change.HasHiddenDifference = before != after && change.Before?.Value == change.After?.Value;
         }
         return response;
     }
@@ -86,6 +87,9 @@ public static class DisplayValues
         var isSensitive = read is null ? SecretMask.AppliesToUndecodable(key, value) : SecretMask.Applies(read);
         var isMasked = isSensitive && display != ValueDisplay.RevealedYaml;
         if (onlySecrets && !isMasked)
+            return default;
+        // The JSON of other applications can also have an apiVersion and a kind.
+        if (!isSensitive && value.Span[0] == '{' && KubernetesKey.Of(key.Span, value.Span) is null)
             return default;
         if (isMasked && read is not null)
             SecretMask.Apply(read, other is null ? null : KubernetesObject.Read(other, MaxComparedNodes, out _), side);

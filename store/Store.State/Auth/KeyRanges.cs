@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Store.State.Leases;
 using Store.State.Mvcc;
 
@@ -41,6 +42,13 @@ sealed class KeyRanges
     }
 
     public bool IsEmpty => ranges.Length == 0;
+
+    /// <summary>The ranges in key order.</summary>
+    public IEnumerable<KeySpan> Spans =>
+        ranges.Select(range => new KeySpan(
+            ByteString.CopyFrom(range.From),
+            range.To is null ? null : ByteString.CopyFrom(range.To)
+        ));
 
     /// <summary>Returns the keys that are not in any of the spans, which must be disjoint and in key order.</summary>
     public KeyRanges Except(KeySpan[] spans)

@@ -140,6 +140,9 @@ public static class RequestTranslation
             case ActivityRequest activity:
                 (activity.Key, activity.RangeEnd) = keyspace.ToStored(activity.Key, activity.RangeEnd);
                 break;
+            case SearchRequest search:
+                (search.Key, search.RangeEnd) = keyspace.ToStored(search.Key, search.RangeEnd);
+                break;
             case UsageRequest usage:
                 (usage.Key, usage.RangeEnd) = keyspace.ToStored(usage.Key, usage.RangeEnd);
                 break;

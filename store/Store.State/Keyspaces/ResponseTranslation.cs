@@ -119,6 +119,11 @@ public static class ResponseTranslation
                         member.Key = keyspace.ToClient(member.Key);
                 }
                 break;
+            case SearchResponse search:
+                search.NextKey = keyspace.ToClient(search.NextKey);
+                foreach (var found in search.Keys)
+                    found.Key = keyspace.ToClient(found.Key);
+                break;
             case UsageResponse usage:
                 foreach (var entry in usage.Entries)
                     entry.Prefix = keyspace.ToClient(entry.Prefix);
