@@ -1,7 +1,7 @@
 import { html } from './libraries.js';
 import { DENIED, call } from './api.js';
 import { describeRange } from './bytes.js';
-import { Card, Failure, Heading, Notice, Table } from './parts.js';
+import { Card, Failure, Heading, Loading, Notice, Table } from './parts.js';
 import { useQuery } from './query.js';
 
 const builtIn = {
@@ -37,14 +37,16 @@ async function read(user, signal) {
 const permissionRows = ({ name, perm = [] }) =>
   builtIn[name] ? [[name, builtIn[name], 'all keys']]
   : name.startsWith('store:tenant:') ? [[name, 'read, write and compact', "the tenant's keys"]]
+  : perm.length === 0 ? [[name, 'none', '']]
   : perm.map(one => [name, permissionNames[one.permType ?? 'READ'], html`<code>${describeRange(one)}</code>`]);
 
 export function Access({ user }) {
-  const { value, error } = useQuery(signal => read(user, signal), [user]);
+  const { value, error, busy } = useQuery(signal => read(user, signal), [user]);
   const { value: status, error: statusError } = useQuery(signal => call('auth/status', {}, signal), []);
   return html`
     <${Heading} title="Access" />
     <${Failure} error=${error ?? statusError} />
+    ${busy && html`<${Card}><${Loading} /><//>`}
     ${status && !status.enabled && html`
       <${Notice}>
         <strong>Authentication is disabled.</strong> Any client that can connect has full access, so only client

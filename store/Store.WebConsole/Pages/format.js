@@ -1,5 +1,3 @@
-import { escaped, textOfBytes } from './bytes.js';
-
 export const count = number => Number(number ?? 0).toLocaleString();
 
 export function size(bytes) {
@@ -31,32 +29,6 @@ export const ago = milliseconds =>
   !Number(milliseconds) ? 'time unknown'
   : Date.now() - milliseconds < 2000 ? 'just now'
   : `${duration(Date.now() - milliseconds)}\u00a0ago`;
-
-const BINARY_SHOWN = 4000;
-
-/** Detects numbers that JSON.parse would round. */
-const hasLongNumber = json => /(^|[[{,:\s])-?\d[\d.]{15,}/.test(json);
-
-/**
- * Formats a value for display. JSON is indented, text is unchanged, and binary data is escaped and truncated. Only a
- * value that can be edited has the `raw` property.
- */
-export function readable(base64) {
-  const bytes = atob(base64 ?? '');
-  const text = textOfBytes(bytes);
-  if (bytes.startsWith('k8s:enc:')) return { text: `Encrypted by the Kubernetes API server, ${size(bytes.length)}` };
-  if (text === null || text.includes('\0')) {
-    const rest = bytes.length - BINARY_SHOWN;
-    return { text: escaped(bytes.slice(0, BINARY_SHOWN)) + (rest > 0 ? `\n... and ${plural(rest, 'more byte')}` : '') };
-  }
-  try {
-    if (/^\s*[{[]/.test(text) && !hasLongNumber(text))
-      return { text: JSON.stringify(JSON.parse(text), null, 2), raw: text };
-  } catch {
-    // The value is not valid JSON, so it is shown as text.
-  }
-  return { text, raw: text };
-}
 
 /** Joins the nonzero counts of [count, label] pairs, as in "2 created, 1 deleted". */
 export const tally = (...parts) =>

@@ -1,183 +1,169 @@
 import { html, useEffect, useRef, useState } from './libraries.js';
-import { DENIED, call, permittedRanges, stream } from './api.js';
-import { endOf, keyOfText, range, shown } from './bytes.js';
+import { updateAddress } from './address.js';
+import { describeRange, keyOfText, range, shown, shownBelow, unescaped } from './bytes.js';
+import { draftsOf } from './drafts.js';
 import { count } from './format.js';
-import { Check, Empty, Failure, Heading, link } from './parts.js';
+import { KeyList } from './key-list.js';
+import { childOf, readableBelow } from './key-rows.js';
+import { Check, Empty, Failure, Filter, Heading, Loading, Notice, link } from './parts.js';
+import { covers, fieldsOf, mayChange, mayChangeSome, readPermissions, spanOf } from './permissions.js';
 import { useQuery } from './query.js';
+import { useStandby } from './standby.js';
 import { Value } from './value.js';
 
-const ROW = 32;
-const PAGE = 100;
-/** The maximum number of recent deletions to read. */
-const DELETED = 10000;
-
-/** Reads this member's copy of the keys, because a standby rejects linearizable reads. */
-const readKeys = (request, signal) => call('kv/range', { ...request, serializable: true }, signal);
-
-/**
- * Yields the keys and directories directly under a prefix. After the first key of a directory, the scan skips to the
- * end of that directory, regardless of how many keys it contains.
- */
-async function* childrenOf(prefix, user, withDeleted, signal) {
-  try {
-    yield* withDeleted ? merge(found(prefix, signal), await deletedBelow(prefix, signal)) : found(prefix, signal);
-  } catch (error) {
-    if (prefix || !user || error.code !== DENIED) throw error;
-    yield* permittedRanges(user, signal);
-  }
-}
-
-/** Returns the key itself, or the directory under the prefix that contains it. */
-function childOf(prefix, key) {
-  const slash = key.indexOf('/', prefix.length + 1);
-  return slash < 0 ? { key } : { key: key.slice(0, slash + 1), isDirectory: true };
-}
-
-async function* found(prefix, signal) {
-  for (let next = prefix; ; ) {
-    const request = { ...range(prefix), key: btoa(next || '\0'), limit: PAGE, keys_only: true };
-    const { kvs = [], more } = await readKeys(request, signal);
-    let child = {};
-    for (const { key } of kvs) {
-      child = childOf(prefix, atob(key));
-      yield child;
-      next = child.isDirectory ? endOf(child.key) : child.key + '\0';
-      if (child.isDirectory) break;
-    }
-    if ((!more && !child.isDirectory) || next === '\0') return;
-  }
-}
-
-/** Returns deleted keys and directories in key order. Some of them may have been recreated. */
-async function deletedBelow(prefix, signal) {
-  const children = new Map();
-  const request = { ...range(prefix), deletions_only: true, keys_only: true, limit: DELETED };
-  for await (const { changes } of stream('history/changes', request, signal))
-    for (const { key } of changes ?? []) {
-      const child = childOf(prefix, atob(key));
-      children.set(child.key, { ...child, isDeleted: true });
-    }
-  return [...children.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
-}
-
-/** Merges existing and deleted entries in key order. An existing entry hides a deleted entry with the same name. */
-async function* merge(existing, deleted) {
-  let at = 0;
-  for await (const child of existing) {
-    for (; deleted[at]?.key <= child.key; at++) if (deleted[at].key < child.key) yield deleted[at];
-    yield child;
-  }
-  yield* deleted.slice(at);
-}
-
-const Count = ({ prefix }) => {
-  const { value } = useQuery(signal => readKeys({ ...range(prefix), count_only: true }, signal), [prefix]);
-  return html`<small>${value ? count(value.count) : ''}</small>`;
-};
-
-/** A virtualized list of fixed-height rows. More rows are loaded as the user scrolls toward the end. */
-function KeyList({ prefix, user, withDeleted, selected, onOpen }) {
-  const [rows, setRows] = useState([]);
-  const [top, setTop] = useState(0);
-  const [error, setError] = useState(null);
-  const reader = useRef({});
-  const list = useRef();
-  const height = list.current?.clientHeight ?? 600;
-  const first = Math.max(0, Math.floor(top / ROW) - 5);
-  const last = Math.ceil((top + height) / ROW) + 5;
-
-  useEffect(() => {
-    const stop = new AbortController();
-    reader.current = { children: childrenOf(prefix, user, withDeleted, stop.signal), isDone: false };
-    setRows([]);
-    setTop(0);
-    setError(null);
-    return () => stop.abort();
-  }, [prefix]);
-
-  useEffect(() => {
-    const state = reader.current;
-    if (state.isDone || state.isReading || last < rows.length) return;
-    state.isReading = true;
-    (async () => {
-      const read = [];
-      while (read.length < PAGE && !state.isDone) {
-        const { value, done } = await state.children.next();
-        if (done) state.isDone = true;
-        else read.push(value);
-      }
-      state.isReading = false;
-      if (state === reader.current) setRows(before => [...before, ...read]);
-    })().catch(failure => state === reader.current && setError(failure));
-  }, [last, rows, prefix]);
-
-  return html`
-    <${Failure} error=${error} />
-    <div class="rows" ref=${list} onScroll=${event => setTop(event.target.scrollTop)}>
-      <div style=${{ height: `${rows.length * ROW}px` }}>
-        ${rows.slice(first, last).map(({ key, isDirectory, isDeleted }, at) => html`
-          <button type="button" key=${key} style=${{ top: `${(first + at) * ROW}px` }}
-            aria-current=${key === selected} onClick=${() => onOpen(key, isDirectory)}>
-            <code>${shown(key.slice(prefix.length)) || '(key equal to this prefix)'}</code>
-            ${isDeleted ? html`<small class="bad">deleted</small>`
-              : isDirectory && html`<${Count} prefix=${key} />`}
-          </button>`)}
-      </div>
-      ${rows.length === 0 && reader.current.isDone && html`
-        <${Empty}>No keys found, or you do not have permission to read them.<//>`}
-    </div>`;
-}
+const RANGES_SHOWN = 5;
 
 const directoryOf = path => path.slice(0, path.lastIndexOf('/') + 1);
 
-const keyOf = path => (path === directoryOf(path) ? null : path);
+/**
+ * The path in the address is the selected key, or else the listed prefix. If the path does not imply both, `depth` is
+ * the length of the prefix.
+ */
+function placeOf(path, depth) {
+  if (/^\d+$/.test(depth) && path) return { prefix: path.slice(0, Number(depth)), selected: path };
+  return { prefix: directoryOf(path), selected: path === directoryOf(path) ? null : path };
+}
 
-export function Keys({ path, user, proxy }) {
-  const [prefix, setPrefix] = useState(directoryOf(path));
-  const [selected, setSelected] = useState(keyOf(path));
-  const [typed, setTyped] = useState(null);
-  const [changes, setChanges] = useState(0);
-  const [withDeleted, setWithDeleted] = useState(false);
-  const open = (key, isDirectory) => {
-    setTyped(null);
-    setSelected(isDirectory ? null : key);
-    if (isDirectory) setPrefix(key);
-  };
-  const parts = prefix.match(/^\/?[^/]*\/?|[^/]+\/?/g)?.filter(part => part) ?? [];
-  const find = event => {
+function addressOf(prefix, key) {
+  if (key === null) return { path: prefix, depth: '' };
+  return { path: key, depth: prefix === directoryOf(key) && prefix !== key ? '' : String(prefix.length) };
+}
+
+/** Returns the directories that lead to a prefix, including the prefix itself. */
+function ancestorsOf(prefix) {
+  const directories = [];
+  for (let parent = ''; parent !== prefix; ) directories.push((parent = childOf(parent, prefix).key));
+  return directories;
+}
+
+function Path({ prefix, onOpen }) {
+  const directories = ancestorsOf(prefix);
+  return html`
+    <nav class="path" aria-label="Current prefix">
+      <button type="button" onClick=${() => onOpen('')}>all keys</button>
+      ${directories.map((directory, at) => html`
+        <button type="button" onClick=${() => onOpen(directory)}>
+          ${shownBelow(directories[at - 1] ?? '', directory)}
+        </button>`)}
+    </nav>`;
+}
+
+/** Explains that the list is incomplete, unless the user may read the whole prefix. */
+function Restriction({ prefix, readable }) {
+  if (covers(readable, spanOf(range(prefix)))) return null;
+  const spans = readableBelow(readable, prefix);
+  return html`
+    <p class="list-note faint">
+      ${spans.length === 0 ? 'You do not have permission to read these keys.' : html`
+        You may read only ${spans.slice(0, RANGES_SHOWN).map(span => describeRange(fieldsOf(span))).join('; ')}
+        ${spans.length > RANGES_SHOWN && `; and ${count(spans.length - RANGES_SHOWN)} more`}.`}
+    </p>`;
+}
+
+function NewKey({ prefix, onDone, onCancel }) {
+  const [text, setText] = useState(shown(prefix));
+  const [isDenied, setIsDenied] = useState(false);
+  const input = useRef();
+  useEffect(() => input.current.focus(), []);
+  const submit = event => {
     event.preventDefault();
-    const key = typed === null ? (selected ?? prefix) : keyOfText(typed);
-    setPrefix(directoryOf(key));
-    setSelected(keyOf(key));
+    if (mayChange(range(keyOfText(text), true))) onDone(keyOfText(text));
+    else setIsDenied(true);
   };
   return html`
+    <form onSubmit=${submit}>
+      <h2>New key</h2>
+      ${isDenied && html`<${Notice} level="critical">You do not have permission to write this key.<//>`}
+      <div class="bar">
+        <input class="wide" ref=${input} aria-label="Name of the new key" required spellcheck=${false} value=${text}
+          onInput=${event => (setText(event.target.value), setIsDenied(false))} />
+      </div>
+      <p class="faint">Write any byte as <code>${'\\xNN'}</code>.</p>
+      <div class="actions">
+        <button type="button" onClick=${onCancel}>Cancel</button>
+        <button class="main">Continue</button>
+      </div>
+    </form>`;
+}
+
+function UnsavedEdits({ user, selected, onOpen }) {
+  const keys = [...draftsOf(user).keys()].filter(key => key !== selected);
+  return keys.length > 0 && html`
+    <${Notice} level="warning">
+      You have unsaved edits:
+      ${keys.map(key => html`<button type="button" onClick=${() => onOpen(key)}><code>${shown(key)}</code></button>`)}
+    <//>`;
+}
+
+export function Keys({ path, parameters: { depth, search = '', deleted }, user, proxy }) {
+  const { prefix, selected } = placeOf(path, depth);
+  const withDeleted = !!deleted;
+  const [typed, setTyped] = useState(null);
+  const [loads, setLoads] = useState({ list: 0, value: 0 });
+  // It is true while the user enters the name of a new key, and then that name.
+  const [creating, setCreating] = useState(null);
+  const [focusesList, setFocusesList] = useState(false);
+  const { value: permissions, error, busy } = useQuery(signal => readPermissions(user, signal), [user, loads.list]);
+  const standby = useStandby();
+  const reload = (...parts) =>
+    setLoads(before => ({ ...before, ...Object.fromEntries(parts.map(part => [part, before[part] + 1])) }));
+
+  // Changing the address renders the page at once, so it comes last.
+  const open = (directory, key, { isNew = false, movesFocus = false, ...changes } = {}) => {
+    setTyped(null);
+    setCreating(isNew ? key : null);
+    setFocusesList(movesFocus);
+    reload('value');
+    updateAddress({ ...addressOf(directory, key), ...changes }, { isStep: true });
+  };
+  const openKey = (key, isNew) => open(directoryOf(key), key, { isNew, search: '' });
+  const openDirectory = directory => open(directory, null, { movesFocus: true });
+  const filter = changes => (setFocusesList(false), updateAddress(changes));
+  const go = event => {
+    event.preventDefault();
+    const place = typed === null ? { prefix, selected } : placeOf(keyOfText(typed));
+    reload('list');
+    open(place.prefix, place.selected, typed === null ? {} : { search: '' });
+  };
+
+  return html`
     <${Heading} title="Keys">
+      ${!standby && mayChangeSome(range(prefix)) && html`
+        <button type="button" onClick=${() => setCreating(true)}>New key</button>`}
       <a class="button" href=${link('changes', selected ?? prefix, selected && { view: 'revisions', only: 'key' })}>
         Show changes
       </a>
-      <a class="button" href=${link('restore', prefix)}>Restore to a point in time</a>
+      ${mayChangeSome(range(prefix)) && html`
+        <a class="button" href=${link('restore', prefix)}>Restore to a point in time</a>`}
     <//>
-    <form class="bar" onSubmit=${find}>
-      <input class="wide" aria-label="Key or prefix" placeholder="/prefix/ or /prefix/key"
+    <${UnsavedEdits} user=${user} selected=${creating === true ? null : selected} onOpen=${openKey} />
+    <form class="bar" onSubmit=${go}>
+      <input class="wide" aria-label="Key or prefix" placeholder="/prefix/ or /prefix/key" spellcheck=${false}
         value=${typed ?? shown(selected ?? prefix)} onInput=${event => setTyped(event.target.value)} />
       <button>Go</button>
-      <${Check} value=${withDeleted} onChange=${setWithDeleted}>Show deleted<//>
+      <${Check} value=${withDeleted} onChange=${value => filter({ deleted: value })}>Show deleted<//>
     </form>
     <div class="browser">
       <section class="card flush">
-        <nav class="path" aria-label="Current prefix">
-          <button type="button" onClick=${() => open('', true)}>all keys</button>
-          ${parts.map((part, at) => html`
-            <button type="button"
-              onClick=${() => open(parts.slice(0, at + 1).join(''), true)}>${shown(part)}</button>`)}
-        </nav>
-        <${KeyList} key=${`${changes} ${withDeleted}`} ...${{ withDeleted, prefix, user, selected }} onOpen=${open} />
+        <${Path} prefix=${prefix} onOpen=${openDirectory} />
+        <div class="bar key-search" role="search">
+          <${Filter} kind="wide" title="Search by part of a name" value=${search}
+            onChange=${text => filter({ search: text })} />
+        </div>
+        <${Failure} error=${error} />
+        ${busy ? html`<div class="rows"><${Loading} /></div>` : permissions && html`
+          <${Restriction} prefix=${prefix} readable=${permissions.readable} />
+          ${readableBelow(permissions.readable, prefix).length > 0 && html`
+            <${KeyList} key=${JSON.stringify([prefix, search, withDeleted])} ...${{ prefix, withDeleted, selected }}
+              search=${unescaped(search)} readable=${permissions.readable} takesFocus=${focusesList}
+              onOpen=${row => (row.isDirectory ? openDirectory(row.key) : open(prefix, row.key))} />`}`}
       </section>
       <section class="card">
-        ${selected === null
-          ? html`<${Empty}>Select a key to see its value.<//>`
-          : html`<${Value} key=${selected} name=${selected} proxy=${proxy}
-            onChanged=${() => setChanges(changes + 1)} />`}
+        ${creating === true ? html`
+          <${NewKey} prefix=${prefix} onCancel=${() => setCreating(null)} onDone=${key => openKey(key, true)} />`
+        : selected === null ? html`<${Empty}>Select a key to see its value.<//>` : html`
+          <${Value} key=${JSON.stringify([user, selected])} name=${selected} isNew=${creating === selected}
+            loads=${loads.value} ...${{ user, proxy }} onChanged=${() => (setFocusesList(false), reload('list'))} />`}
       </section>
     </div>`;
 }

@@ -1,8 +1,8 @@
 import { html } from './libraries.js';
-import { call } from './api.js';
+import { DENIED, call } from './api.js';
 import { shown } from './bytes.js';
 import { count, plural } from './format.js';
-import { Card, Empty, Failure, Heading, Meter, Notice, Table } from './parts.js';
+import { Card, Empty, Failure, Heading, Loading, Meter, Notice, Table } from './parts.js';
 import { useQuery } from './query.js';
 import { readStandby, sourceOf } from './standby.js';
 
@@ -32,7 +32,10 @@ export function Leases() {
   const { value, error } = useQuery(read, [], 2);
   return html`
     <${Heading} title="Leases and locks" />
-    <${Failure} error=${error} />
+    ${error?.code === DENIED
+      ? html`<${Notice}>Listing leases requires permission to read all keys that are attached to them.<//>`
+      : html`<${Failure} error=${error} />`}
+    ${!value && !error && html`<${Card}><${Loading} /><//>`}
     ${value?.source && html`
       <${Notice}>
         Leases are renewed and expire on ${value.source}. List them there with <code>etcdctl lease list</code>.

@@ -1,17 +1,16 @@
 import { html, useState } from './libraries.js';
 import { updateAddress } from './address.js';
-import { DENIED, StoreError, permittedRanges } from './api.js';
-import { describeRange, keyOfText, range } from './bytes.js';
+import { DENIED, StoreError } from './api.js';
+import { describeRange, endOf, keyOfText, range } from './bytes.js';
+import { fieldsOf, readPermissions } from './permissions.js';
 
-/** Returns the ranges that a user may read, in key order and without duplicates from multiple roles. */
+/** Returns the ranges that a user may read. The name of a range is its prefix or its only key, and otherwise empty. */
 async function readableBy(user) {
-  const places = new Map();
-  for await (const { key: name, permission } of permittedRanges(user)) {
-    const { permType, ...fields } = permission;
-    const title = describeRange(permission);
-    if (permType !== 'WRITE') places.set(title, { title, name, fields: { key: btoa('\0'), ...fields } });
-  }
-  return [...places.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  return (await readPermissions(user)).readable.map(span => {
+    const fields = fieldsOf(span);
+    const hasName = !fields.range_end || span.to === endOf(span.from);
+    return { title: describeRange(fields), start: span.from, name: hasName ? span.from : '', fields };
+  });
 }
 
 /**
@@ -24,9 +23,9 @@ export function useReadableRange(user, path, isKey = false) {
   const [place, setPlace] = useState(() => (isKey ? { name: path, fields: range(path, true) } : below(path)));
   const [own, setOwn] = useState([]);
   const fallBackIfDenied = async error => {
-    if (error.code !== DENIED || own.includes(place) || !user) throw error;
+    if (error.code !== DENIED || own.includes(place)) throw error;
     const readable = await readableBy(user);
-    const first = readable.find(({ name }) => name.startsWith(place.name));
+    const first = readable.find(({ start }) => start.startsWith(place.name));
     setOwn(readable);
     if (first) return setPlace(first);
     const detail = readable.length ? 'all of these keys. Select a range that you can read.' : 'any keys.';

@@ -1,11 +1,14 @@
-import { html, useState } from './libraries.js';
+import { html, useEffect, useRef } from './libraries.js';
+import { updateAddress } from './address.js';
 import { call } from './api.js';
 import { count, plural, size } from './format.js';
-import { Badge, Card, Empty, Failure, Heading, Meter, Stat, Table } from './parts.js';
+import { Badge, Card, Empty, Failure, Heading, Loading, Meter, Stat, Table, link } from './parts.js';
 import { useQuery } from './query.js';
 
 const SHOWN = 200;
 const PAGE_SIZE = 1000;
+/** A rate needs two samples, so the second is taken early. */
+const SECOND_SAMPLE_MS = 1000;
 /** The fraction of a quota above which a tenant is highlighted. It matches the threshold of the alert. */
 const NEAR_QUOTA = 0.8;
 
@@ -17,6 +20,20 @@ async function read(signal) {
     if (!page.more) return { ...page, tenants };
   }
 }
+
+/** Adds each tenant's bytes written per second since the previous sample. The member's totals restart with it. */
+function withRates(list, previous) {
+  const at = performance.now();
+  const isComparable = previous?.header.member_id === list.header.member_id;
+  const written = tenant => Number(tenant.load?.written_bytes ?? 0);
+  const before = new Map(isComparable ? previous.tenants.map(tenant => [tenant.id, written(tenant)]) : []);
+  const rateOf = tenant => written(tenant) >= before.get(tenant.id)
+    ? (1000 * (written(tenant) - before.get(tenant.id))) / (at - previous.at)
+    : undefined;
+  return { ...list, at, tenants: list.tenants.map(tenant => ({ ...tenant, writeRate: rateOf(tenant) })) };
+}
+
+const perSecond = bytes => `${size(bytes)}/s`;
 
 const limit = (value, format = count) => (Number(value) < 0 ? 'unlimited' : format(value));
 
@@ -46,14 +63,14 @@ function State({ tenant }) {
     ${operation?.failure && html`<div><small class="bad">Last operation failed: ${operation.failure}</small></div>`}`;
 }
 
-const COLUMNS = ['Tenant', 'State', 'Quota', 'Keys', 'Leases', 'History', 'Limits per member'];
+const COLUMNS = ['Tenant', 'State', 'Quota', 'Keys', 'Leases', 'History', 'Load on this member'];
 
 function rowOf(tenant) {
   const { effective_limits: limits, users = [] } = tenant;
   const used = fullness(tenant);
   const isNear = used > NEAR_QUOTA;
   return [
-    html`<strong>${tenant.name}</strong>
+    html`<a href=${link('keys', atob(tenant.prefix ?? ''))}><strong>${tenant.name}</strong></a>
       <div><small>${tenant.is_role_tenant && 'role tenant; '}users: ${users.join(', ') || 'none'}</small></div>`,
     html`<${State} tenant=${tenant} />`,
     html`<span class=${isNear ? 'bad' : ''}>${size(tenant.used_bytes)} of ${limit(limits.quota_bytes, size)}</span>
@@ -62,12 +79,13 @@ function rowOf(tenant) {
       <div><small>Memory: ${size(tenant.memory_bytes)} of ${limit(tenant.memory_allowance_bytes, size)}</small></div>`,
     `${count(tenant.leases)} of ${limit(limits.max_leases)}`,
     size(tenant.history_bytes),
-    html`<small>
+    html`<small class="tenant-load">
       Seats: ${count(tenant.load?.seats)}, queued: ${count(tenant.load?.queued_requests)}<br />
       Buffers: ${size(tenant.load?.buffer_bytes)}<br />
       Watches: ${count(tenant.load?.watches)} of ${limit(limits.max_watches)}<br />
       Connections: ${count(tenant.load?.connections)} of ${limit(limits.max_connections)}<br />
-      Writes: ${limit(limits.write_bytes_per_second, bytes => `${size(bytes)}/s`)}
+      Writes: ${tenant.writeRate === undefined ? 'measuring'
+        : `${perSecond(tenant.writeRate)} of ${limit(limits.write_bytes_per_second, perSecond)}`}
     </small>`,
   ];
 }
@@ -84,14 +102,20 @@ function Summary({ tenants, committed_bytes: committed = 0, cluster_quota_bytes:
 }
 
 /** Lists the tenants with their usage and limits. Only root may do this. */
-export function Tenants() {
-  const { value, error } = useQuery(read, [], 10);
-  const [filter, setFilter] = useState('');
+export function Tenants({ parameters: { filter = '' } }) {
+  const previous = useRef();
+  const sample = async signal => (previous.current = withRates(await read(signal), previous.current));
+  const { value, error, reload } = useQuery(sample, [], 10);
+  useEffect(() => {
+    const timer = value && setTimeout(reload, SECOND_SAMPLE_MS);
+    return () => clearTimeout(timer);
+  }, [!value]);
   const matches = ({ name, users = [] }) => [name, ...users].some(text => text.includes(filter));
   const matching = value?.tenants.filter(matches).sort(byUrgency);
   return html`
     <${Heading} title="Tenants" />
     <${Failure} error=${error} />
+    ${!value && !error && html`<${Card}><${Loading} /><//>`}
     ${value?.tenants.length === 0 && html`
       <${Card}><${Empty}>
         No tenants exist. A tenant is an isolated keyspace with its own users and quota. To create one,
@@ -101,8 +125,11 @@ export function Tenants() {
       <${Summary} ...${value} />
       <div class="bar">
         <input type="search" class="wide" aria-label="Filter by tenant or user" placeholder="Filter by tenant or user"
-          value=${filter} onInput=${event => setFilter(event.target.value)} />
+          value=${filter} onInput=${event => updateAddress({ filter: event.target.value })} />
         ${matching.length > SHOWN && html`<small>Showing the fullest ${SHOWN} of ${count(matching.length)}</small>`}
       </div>
-      <${Card} flush><${Table} title="Tenants" columns=${COLUMNS} rows=${matching.slice(0, SHOWN).map(rowOf)} /><//>`}`;
+      <${Card} flush>
+        ${matching.length === 0 ? html`<${Empty}>No tenant or user matches the filter.<//>` : html`
+          <${Table} title="Tenants" columns=${COLUMNS} rows=${matching.slice(0, SHOWN).map(rowOf)} />`}
+      <//>`}`;
 }

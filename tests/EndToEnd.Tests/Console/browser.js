@@ -2,9 +2,12 @@
 // The arguments of a story are the URL of the store and the directory for screenshots.
 'use strict';
 const assert = require('node:assert');
+const fs = require('node:fs');
+const os = require('node:os');
 const path = require('node:path');
 const axe = require('axe-core');
 const puppeteer = require('puppeteer-core');
+const { createProfile, postWithCertificate, usesTls } = require('./tls.js');
 
 const [store, screenshots] = process.argv.slice(2);
 const DESKTOP = { width: 1280, height: 900 };
@@ -18,6 +21,7 @@ const base64 = text => Buffer.from(text).toString('base64');
 
 async function post(method, body, token) {
   const headers = token ? { Authorization: token } : {};
+  if (usesTls) return postWithCertificate(`${store}/v3/${method}`, headers, JSON.stringify(body));
   return (await fetch(`${store}/v3/${method}`, { method: 'POST', headers, body: JSON.stringify(body) })).json();
 }
 
@@ -70,6 +74,8 @@ function actionsOf(page) {
   const click = (name, within = '') =>
     clickFound(() => page.waitForFunction(findControl, { polling: 100 }, name, within));
   const press = selector => clickFound(() => page.waitForSelector(selector));
+  // Waiting for a selector would miss changes inside the editor's shadow root.
+  const editorFocused = () => page.waitForFunction(() => document.activeElement.matches('.editor'), { polling: 20 });
   const field = name => page.locator(`[aria-label="${name}"]`);
   return {
     page,
@@ -77,6 +83,7 @@ function actionsOf(page) {
     click,
     press,
     field,
+    editorFocused,
     audit: name => audit(page, name),
     shows: wanted => page.waitForFunction(part => document.body.innerText.includes(part), { polling: 100 }, wanted),
     hides: unwanted =>
@@ -86,6 +93,14 @@ function actionsOf(page) {
     async enter(name, value) {
       await field(name).fill(String(value));
       await page.keyboard.press('Enter');
+    },
+    /** Replaces the text in the editor of a value, once it has the focus. */
+    async fillValue(value) {
+      await editorFocused();
+      await page.keyboard.down('Control');
+      await page.keyboard.press('a');
+      await page.keyboard.up('Control');
+      await page.keyboard.type(value);
     },
     /** Navigates to a fragment, and waits until the previous page is gone. */
     async go(place) {
@@ -110,12 +125,14 @@ function actionsOf(page) {
  * networks at any time. The main process, which watches the addresses, therefore gets an empty network namespace. Only
  * the utility processes, which send the requests, use the host's.
  */
-async function launch() {
+async function launch(home) {
   const args = ['--no-sandbox', `--utility-cmd-prefix=nsenter --net=/proc/${process.pid}/ns/net`];
+  if (home) args.push(`--user-data-dir=${createProfile(home, store)}`);
   return puppeteer.launch({
     executablePath: '/usr/bin/unshare',
     args: ['--net', process.env.CHROMIUM ?? '/usr/bin/chromium', ...(await puppeteer.defaultArgs({ args }))],
     ignoreDefaultArgs: true,
+    env: { ...process.env, ...(home && { HOME: home }) },
     pipe: true,
     timeout: 180000,
   });
@@ -132,7 +149,8 @@ function traced(actions, step) {
 }
 
 async function run(story) {
-  const browser = await launch();
+  using home = usesTls ? fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'console-')) : null;
+  const browser = await launch(home?.path);
   const [page] = await browser.pages();
   const errors = [];
   const failedRequests = [];
