@@ -16,6 +16,9 @@ public sealed class ClientException(string message, Exception? inner = null)
     /// <summary>Whether the cause is a certificate, key or password file that cannot be read.</summary>
     public bool IsUnreadableFile { get; init; }
 
+    /// <summary>Whether the member has rejected the client's own user name or password.</summary>
+    public bool IsLoginRejected { get; init; }
+
     /// <summary>Describes a failed call.</summary>
     public static ClientException From(RpcException failure) =>
         new(

@@ -194,9 +194,17 @@ public sealed class MemberClient : IDisposable
             var current = token ??= await AuthenticateAsync(user, cancellationToken);
             return new Metadata { { TokenHeader, current } };
         }
-        catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
+        catch (RpcException e) when (e.StatusCode == StatusCode.InvalidArgument)
         {
-            // Authentication is not enabled.
+            throw new ClientException(ClientException.From(e).Message, e) { IsLoginRejected = true };
+        }
+        // A learner serves no logins. The other failed preconditions, such as a suspended tenant, are errors.
+        catch (RpcException e)
+            when (e.Status.Detail
+                    is "etcdserver: authentication is not enabled"
+                        or "etcdserver: rpc not supported for learner"
+            )
+        {
             return [];
         }
     }

@@ -26,6 +26,7 @@ public static class HistoryMethods
         FlowController flow,
         AccessControl access,
         AgentPool agents,
+        BackupStatusCache backups,
         Api.Tenants.TenantService tenants
     )
     {
@@ -34,7 +35,8 @@ public static class HistoryMethods
         return
         [
             .. Methods(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
-            .. Methods(new ActivityHandler(contexts)),
+            .. Methods(new ActivityHandler(contexts, backups)),
+            .. Methods(new BrowsingHandler(node, identity, contexts)),
             .. Methods(new TenantRewindHandler(node, tenants, new(node, options), agents)),
         ];
     }
@@ -100,6 +102,26 @@ public static class HistoryMethods
             Read<TimelineRequest>(activity.TimelineAsync, r => (r.Key, r.RangeEnd), "history/timeline"),
             Read<ActivityRequest>(activity.ActivityAsync, r => (r.Key, r.RangeEnd), "history/activity"),
             Read<UsageRequest>(activity.UsageAsync, r => (r.Key, r.RangeEnd), "history/usage"),
+        ];
+
+    public static RpcMethod[] Methods(BrowsingHandler browsing) =>
+        [
+            new Unary<PermissionsRequest>(
+                browsing.PermissionsAsync,
+                AnyUser,
+                Unmetered | OnLearners,
+                "history/permissions"
+            ),
+            // The handler narrows the range to the keys that the caller may read.
+            new ServerStream<SearchRequest>(
+                browsing.SearchAsync,
+                Require(RequiredAccess.ReadAnyKey),
+                Unmetered,
+                "history/search"
+            )
+            {
+                Validate = request => RequireKey(request.Key),
+            },
         ];
 
     public static RpcMethod[] Methods(TenantRewindHandler tenants) =>

@@ -10,8 +10,14 @@ public static class FeatureLevels
     /// <summary>The level of version 0.1.0. Backups and snapshots of every level since then stay readable.</summary>
     public const uint First = 1;
 
-    /// <summary>The level of the streamed backup format, which is its only content.</summary>
+    /// <summary>The level of the streamed backup format.</summary>
     public const uint StreamedBackups = 2;
+
+    /// <summary>The level of the higher limits on the state and on large commands.</summary>
+    public const uint LargeState = 2;
+
+    /// <summary>The level at which a logout invalidates its token on all members.</summary>
+    public const uint TokenRevocation = 2;
 
     /// <summary>The lowest level at which this executable runs a cluster.</summary>
     public const uint Oldest = 1;

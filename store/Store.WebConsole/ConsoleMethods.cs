@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using Google.Protobuf.Reflection;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
+using Store.Protocol.Sessions;
 using Store.Protocol.Tenants;
 
 namespace Store.WebConsole;
@@ -27,6 +28,7 @@ public static class ConsoleMethods
         ["lease/timetolive"] = Lease.Descriptor.FindMethodByName("LeaseTimeToLive"),
         ["maintenance/alarm"] = Maintenance.Descriptor.FindMethodByName("Alarm"),
         ["maintenance/status"] = Maintenance.Descriptor.FindMethodByName("Status"),
+        ["session/logout"] = SessionService.Descriptor.FindMethodByName("LogOut"),
         ["tenant/list"] = TenantService.Descriptor.FindMethodByName("List"),
         ["watch"] = Watch.Descriptor.FindMethodByName("Watch"),
     }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Store.Backup.Commands;
+using Store.Cli.Health;
 using Store.Cli.Keys;
 using Store.Cli.LocalConsole;
 using Store.Cli.Options;
@@ -90,7 +91,10 @@ static class CommandTree
                 "Back up and restore",
                 [AgentCommand.Create(), BackupCommand.Create(), BackupSetsCommand.Create(), SnapshotCommand.Create()]
             ),
-            ("Manage a cluster", [TenantCommands.Create(), StandbyCommands.Create(), UpgradeCommands.Create()]),
+            (
+                "Manage a cluster",
+                [HealthCommand.Create(), TenantCommands.Create(), StandbyCommands.Create(), UpgradeCommands.Create()]
+            ),
             ("Migrate from etcd", [MigrateCommand.Create(), KubeadmCommand.Create()]),
             (
                 "Troubleshoot and repair",

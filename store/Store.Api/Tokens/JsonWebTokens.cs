@@ -42,6 +42,9 @@ public sealed class JsonWebTokens(INode node, TokenKey key, TimeSpan timeToLive,
                 : (StoreError.TokenVerifyOnly, "")
         );
 
+    public Task<string?> RevokeAsync(string token, CancellationToken cancellationToken) =>
+        Task.FromResult<string?>("a signed token is valid until it expires or the password is changed");
+
     TokenClaims NewClaims(string user, ulong revision)
     {
         var incarnation = node.View.Cluster.Incarnation;

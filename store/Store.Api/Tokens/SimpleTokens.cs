@@ -2,9 +2,11 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Security.Cryptography;
 using Store.Node.Loop;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Rpc.Security;
+using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Auth;
 
@@ -75,11 +77,34 @@ public sealed class SimpleTokens : ITokens
             : (StoreError.None, ((AuthenticateResponse)reply.Result.Response!).Token);
     }
 
+    public async Task<string?> RevokeAsync(string token, CancellationToken cancellationToken)
+    {
+        // Only a valid token causes a log entry, so there are no more of them than logins.
+        var error = (await IdentifyAsync(token, cancellationToken)).Error;
+        if (error == StoreError.InvalidAuthToken)
+            return null;
+        tokens.TryRemove(token, out _);
+        if (node.View.Cluster.FeatureLevel < FeatureLevels.TokenRevocation)
+            return node.View.Cluster.Members.Count > 1
+                ? "until the upgrade is finalized, the other members accept the token until it expires"
+                : null;
+        if (error == StoreError.None)
+            error = (await node.ProposeAsync(new() { TokenRevoke = new() { Token = token } })).Error;
+        return error == StoreError.None
+            ? null
+            : $"the other members may accept the token until it expires ({StatusMapping.ToStatus(error).Detail})";
+    }
+
     /// <summary>
     /// Stores a granted token. Runs on the replica loop's thread before the Authenticate response is sent.
     /// </summary>
     void OnTokenGranted(GrantedToken granted)
     {
+        if (granted.IsRevoked)
+        {
+            tokens.TryRemove(granted.Token, out _);
+            return;
+        }
         var now = time.GetTimestamp();
         Sweep(now);
         var entry = tokens[granted.Token] = new(granted.User, granted.Revision) { LastSeen = now };

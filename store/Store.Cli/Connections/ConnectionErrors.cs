@@ -30,15 +30,31 @@ static class ConnectionErrors
             { StatusCode: StatusCode.PermissionDenied } =>
                 "permission denied: the user lacks read or write permission for some keys in this range; specify a"
                     + " smaller range",
-            { StatusCode: StatusCode.DeadlineExceeded } => Unreachable(
-                await ConnectionOptions.StoreEndpointsAsync(parsed),
-                "timed out"
-            ),
+            { StatusCode: StatusCode.DeadlineExceeded } => await DescribeTimeoutAsync(parsed),
             // Without a local cause, the status is the member's own, such as that of a standby that rejects a write.
             { Status.DebugException: not null } failure => await DescribeFailureAsync(failure.Status, parsed),
             { } rejected => rejected.Status.Detail,
             null => exception.Message,
         };
+
+    /// <summary>A login or a read waits for a leader, so a member that is reachable can time out too.</summary>
+    static async Task<string> DescribeTimeoutAsync(ParseResult parsed)
+    {
+        var endpoints = await ConnectionOptions.StoreEndpointsAsync(parsed);
+        return await LacksQuorumAsync(parsed, endpoints) ? MemberProbe.LostQuorum : Unreachable(endpoints, "timed out");
+    }
+
+    static async Task<bool> LacksQuorumAsync(ParseResult parsed, string[] endpoints)
+    {
+        var states = await Task.WhenAll(
+            endpoints.Select(async endpoint =>
+            {
+                using var member = new MemberClient(ConnectionOptions.Read(parsed, endpoint));
+                return await member.ProbeAsync();
+            })
+        );
+        return states.Min() == MemberState.NoLeader;
+    }
 
     static string Unreachable(string[] endpoints, string cause, string? advice = null)
     {
@@ -53,6 +69,8 @@ static class ConnectionErrors
     static async Task<string> DescribeFailureAsync(Status status, ParseResult parsed)
     {
         var endpoints = await ConnectionOptions.StoreEndpointsAsync(parsed);
+        if (endpoints.Length > 1 && await LacksQuorumAsync(parsed, endpoints))
+            return MemberProbe.LostQuorum;
         var causes = new List<Exception>();
         for (var cause = status.DebugException; cause is not null; cause = cause.InnerException)
             causes.Add(cause);

@@ -1,8 +1,11 @@
+using Grpc.Core;
 using Store.Cli.Output;
 using Store.Cli.Suggestions;
+using Store.Client;
 using Store.Protocol;
 using Store.Protocol.History;
 using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
+using PeriodKind = Store.Protocol.History.Period.Types.Kind;
 
 namespace Store.Cli.Keys;
 
@@ -15,28 +18,101 @@ static class ActivityFormat
     /// <param name="request">The first page. Its limit is the number of groups to print.</param>
     public static async Task<int> PrintAsync(HistoryInvocation run, ActivityRequest request)
     {
-        var remaining = request.Limit;
-        do
-        {
-            var responses = await run.Connection.ActivityAsync(request).ToListAsync();
-            var groups = responses.SelectMany(response => response.Groups).ToList();
-            if (run.IsJson)
-                responses.ForEach(run.WriteJson);
-            else
-                groups.SelectMany(group => Describe(group, run)).ToList().ForEach(run.Out.WriteLine);
-            request.UntilRevision = responses[0].NextRevision;
-            remaining = remaining - groups.Count;
-            if (request.UntilRevision == 0 && responses[0].RequiredRole is { Length: > 0 } role)
-                await run.Error.WriteLineAsync($"Compacted history was not searched; it requires the role {role}.");
-        } while (request.UntilRevision > 0 && remaining > 0);
-        if (request.UntilRevision > 0)
+        var (first, listed) = await PrintPageAsync(run, request);
+        var page = first;
+        while (page.NextRevision > 0 && listed < request.Limit)
+            (page, listed) = await PrintPageAsync(run, new(request) { UntilRevision = page.NextRevision }, listed);
+        var next = page.NextRevision;
+        if (next == 0)
+            (next, listed) = await PrintEarlierAsync(run, request, page, listed);
+        if (next > 0 && listed >= request.Limit)
             await run.Error.WriteLineAsync($"More changes exist. Use --limit {2 * request.Limit} to list more.");
-        else if (remaining == request.Limit)
+        else if (listed == 0)
             await run.Error.WriteLineAsync(
-                "No changes found in the member's history. To search the backups, run:"
-                    + $" {run.Commands.History(run.Keys, "--since 3d")}"
+                $"No changes found in the member's history{RetainedPeriod(first.Coverage)}."
+            );
+        if (next > 0 && listed < request.Limit)
+            await run.Error.WriteLineAsync("To search older backups, use --since (for example, --since 3d).");
+        // A member of version 0.1.0 cannot summarize the backups.
+        else if (first.Coverage is null && listed == 0)
+            await run.Error.WriteLineAsync(
+                $"To search the backups, run: {run.Commands.History(run.Keys, "--since 3d")}"
             );
         return 0;
+    }
+
+    static string RetainedPeriod(Coverage? coverage) =>
+        coverage?.Periods.FirstOrDefault(period => period.Kind == PeriodKind.History) is { } retained
+            ? $" {HealthFormat.Period(retained.FromMs, retained.UntilMs)}"
+            : "";
+
+    /// <summary>
+    /// Explains the time before the member's history, and continues in the backups. Without a start time, it reads
+    /// only their first page, and only after a gap or if nothing has been found.
+    /// </summary>
+    /// <returns>The revision at which the backups continue, and the number of groups that have been listed.</returns>
+    static async Task<(long Next, long Listed)> PrintEarlierAsync(
+        HistoryInvocation run,
+        ActivityRequest request,
+        ActivityResponse last,
+        long listed
+    )
+    {
+        if (last is { Coverage: null, RequiredRole.Length: > 0 })
+            await run.Error.WriteLineAsync(
+                $"Compacted history was not searched; it requires the role {UntrustedText.Line(last.RequiredRole)}."
+            );
+        var coverage = last.Coverage ?? new();
+        foreach (
+            var period in coverage
+                .Periods.Reverse()
+                .Where(period => period.Kind is not (PeriodKind.History or PeriodKind.Lag))
+        )
+            await run.Error.WriteLineAsync(HealthFormat.Line(period));
+        var next = coverage.BackupRevision;
+        var reads = request.Since is not null || coverage.FollowsGap || listed == 0;
+        try
+        {
+            for (; reads && next > 0 && listed < request.Limit; reads = request.Since is not null)
+            {
+                (var page, listed) = await PrintPageAsync(
+                    run,
+                    new(request) { FromBackups = true, UntilRevision = next },
+                    listed
+                );
+                next = page.NextRevision;
+            }
+        }
+        catch (ClientException e) when (e is { Code: StatusCode.OutOfRange, InnerException: RpcException failure })
+        {
+            await run.Error.WriteLineAsync(
+                $"The backups could not be searched: {UntrustedText.Line(failure.Status.Detail)}"
+            );
+            next = 0;
+        }
+        return (next, listed);
+    }
+
+    /// <returns>The first message of the page, and the number of groups that have been listed.</returns>
+    static async Task<(ActivityResponse Page, long Listed)> PrintPageAsync(
+        HistoryInvocation run,
+        ActivityRequest request,
+        long listed = 0
+    )
+    {
+        var responses = await run.Connection.ActivityAsync(request).ToListAsync();
+        var groups = responses.SelectMany(response => response.Groups).ToList();
+        if (responses[0].Searched is { } searched)
+            await run.Error.WriteLineAsync(
+                $"{(searched.Kind == PeriodKind.Gap ? "The net effect of" : "From the backups of")} revisions"
+                    + $" {searched.FirstRevision} to {searched.LastRevision}:"
+                    + (groups.Count == 0 ? " nothing found." : "")
+            );
+        if (run.IsJson)
+            responses.ForEach(run.WriteJson);
+        else
+            groups.SelectMany(group => Describe(group, run)).ToList().ForEach(run.Out.WriteLine);
+        return (responses[0], listed + groups.Count);
     }
 
     static IEnumerable<string> Describe(ChangeGroup group, HistoryInvocation run)

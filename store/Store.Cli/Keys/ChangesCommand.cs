@@ -31,7 +31,7 @@ static class ChangesCommand
     static readonly Option<bool> Deleted = new("--deleted") { Description = "List only deletions." };
     static readonly Option<bool> Summary = new("--summary")
     {
-        Description = "Group changes by namespace or prefix, and hide Kubernetes heartbeats. Does not search backups.",
+        Description = "Group changes by namespace or prefix, and hide Kubernetes heartbeats.",
     };
     static readonly Option<string> Namespace = new("--namespace", "-n")
     {

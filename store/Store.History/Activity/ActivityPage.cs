@@ -168,7 +168,7 @@ sealed class ActivityPage<T>(int limit)
     /// </summary>
     bool IsSeparate(PendingGroup<T> later, T change, long timeMs) =>
         change is { Type: GroupType.Deletions, Directory.Resource: null }
-        && change.Revision != later.FirstRevision
+        && change.FirstRevision != later.FirstRevision
         && (
             batches.Contains(change.Revision)
             || batches.Contains(later.FirstRevision)

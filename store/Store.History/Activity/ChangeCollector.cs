@@ -31,8 +31,10 @@ readonly record struct FoundChange(
     GroupType Type,
     Deletion? Deletion = null,
     bool IsCause = false
-)
+) : IListedChange
 {
+    public KeyDirectory Directory => Key.Directory;
+
     public long Revision => Key.History.RevisionAt(Index);
 
     /// <summary>The revision of the change, or at which the deletion that it is part of began.</summary>
@@ -108,7 +110,7 @@ sealed class ChangeCollector(HistoryReader reader, ActivityRequest request, long
         for (var i = history.LastAt(until); i >= 0 && history.RevisionAt(i) > Math.Max(after, Overflow); i--, work++)
         {
             var change = Classify(key, i, containers, ref own);
-            if (IsListed(change.Type))
+            if (request.Lists(change.Type))
                 Add(change);
             else if (i > firstUpdate && containers.Length == 0)
                 i = firstUpdate;
@@ -135,14 +137,6 @@ sealed class ChangeCollector(HistoryReader reader, ActivityRequest request, long
         else
             Overflow = Math.Max(Overflow, newest.EnqueueDequeue(change, change.Revision).Revision);
     }
-
-    bool IsListed(GroupType type) =>
-        type switch
-        {
-            GroupType.Heartbeats => request.WithHeartbeats && !request.DeletionsOnly,
-            GroupType.Writes => !request.DeletionsOnly,
-            _ => true,
-        };
 
     /// <param name="own">The object's own deletions. They are found on demand, because that reads values.</param>
     FoundChange Classify(ChangedKey key, int index, Deletion[] containers, ref Deletion[]? own)

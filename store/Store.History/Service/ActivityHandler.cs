@@ -117,7 +117,7 @@ public sealed class ActivityHandler(HistoryContextFactory contexts, BackupStatus
         return response;
     }
 
-    /// <summary>Returns the directory with most of the bytes, if all of it is in the range that was authorized.</summary>
+    /// <summary>Returns the directory with most of the bytes, if all of it is in the authorized range.</summary>
     static KeySpan? DominantOf(UsageResponse usage, UsageRequest request)
     {
         if (

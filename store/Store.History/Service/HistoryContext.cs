@@ -73,6 +73,7 @@ public sealed class HistoryContextFactory(
             {
                 Reader = new(view, clock.WallMs, PageBytes) { Clock = clock, Scope = ScopeOf(call, view.View, keys) },
                 Header = identity.Header(view.View.Revision, node.Status),
+                MayReadCompacted = MayReadCompacted(call, view.View),
                 Agent = new(agents, call.Client, MayReadCompacted(call, view.View), call.Aborted)
                 {
                     HidesErrors = call.Tenant is not null,
@@ -116,6 +117,10 @@ public sealed class HistoryContext(
     public RpcCall Call => call;
 
     public Revision Revision => view.View.Revision;
+
+    public ReplicationView Replication => view.View.Replication;
+
+    public required bool MayReadCompacted { get; init; }
 
     public required HistoryReader Reader { get; init; }
 

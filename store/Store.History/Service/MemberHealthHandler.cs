@@ -1,27 +1,37 @@
+using Store.Api.Maintenance;
+using Store.History.Health;
 using Store.Node;
 using Store.Node.Versioning;
+using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
-using Store.Protocol.Replication;
 using Store.Rpc.Calls;
+using Store.State;
+using Store.State.Auth;
 using Store.State.Keyspaces;
 
 namespace Store.History.Service;
 
-/// <summary>Reports the parts of a member's health that etcd's API has no fields for.</summary>
+/// <summary>Assesses a member's health, and reports the parts of it that etcd's API has no fields for.</summary>
 /// <param name="clientCertificateExpiry">Returns <c>null</c> if the client ports do not use TLS.</param>
 public sealed class MemberHealthHandler(
     StoreNode member,
+    MaintenanceService maintenance,
+    BackupStatusCache backups,
     Func<DateTimeOffset?> clientCertificateExpiry,
     TimeProvider time
 )
 {
-    public ValueTask<RpcResult> HealthAsync(HealthRequest _, RpcCall call)
+    public async ValueTask<RpcResult> HealthAsync(HealthRequest request, RpcCall call)
     {
+        var backupState = request.WithBackups ? await backups.ReadAsync(call.Aborted) : null;
+        var status = (StatusResponse)(await maintenance.StatusAsync(new(), call)).Message!;
+        var view = member.Loop.View;
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var response = new HealthResponse
         {
-            Header = member.Identity.Header(member.Loop.View.Revision, member.Loop.Status),
+            Header = status.Header,
             Version = ServerVersion.Product,
-            Standby = StandbyOf(member.Loop.View.Replication, time.GetUtcNow().ToUnixTimeMilliseconds()),
+            Standby = StandbyOf(view.Replication, nowMs),
         };
         if (call.Tenant is null)
         {
@@ -29,7 +39,19 @@ public sealed class MemberHealthHandler(
             Add("client", clientCertificateExpiry());
             Add("peer", member.PeerCertificateExpiry);
         }
-        return new(RpcResult.Of(response));
+        response.Assessment = HealthAssessment.Of(
+            new(status, view.Replication, nowMs)
+            {
+                Members = [.. view.Cluster.Members.Values],
+                UnreachableMembers = response.UnreachableMembers,
+                Certificates = response.Certificates,
+                Backups = backupState,
+                ShowsAgentMessages =
+                    Authorization.Check(view.Auth, call.Credentials, RequiredAccess.Backup, _ => null)
+                    == StoreError.None,
+            }
+        );
+        return RpcResult.Of(response);
 
         void Add(string name, DateTimeOffset? expiry)
         {
@@ -41,7 +63,7 @@ public sealed class MemberHealthHandler(
     }
 
     static StandbyHealth? StandbyOf(ReplicationView view, long nowMs) =>
-        view is { Role: not ClusterRole.Primary, Cluster: { Link.Stage: not LinkStage.Monitoring } link }
+        StandbyLag.LinkOf(view) is { } link
             ? new StandbyHealth
             {
                 IsShadow = link.IsShadow,

@@ -29,4 +29,7 @@ public interface ITokens
 
     /// <summary>Issues a token for a user whose password was verified at the given auth revision.</summary>
     Task<(StoreError Error, string Token)> IssueAsync(string user, ulong revision);
+
+    /// <summary>Invalidates a token. Returns why a member may still accept it, or <c>null</c> if none does.</summary>
+    Task<string?> RevokeAsync(string token, CancellationToken cancellationToken);
 }

@@ -33,6 +33,10 @@ static class AuthCommands
             Change(Operation.RoleGrantPermission, AddsEntries, GrantPermission),
             Change(Operation.RoleRevokePermission, NoGrowth, RevokePermission),
             ClusterCommands.Local(Operation.TokenGrant, isLeaderOnly: false, Anyone, GrantToken),
+            ClusterCommands.Local(Operation.TokenRevoke, isLeaderOnly: false, Anyone, RevokeToken) with
+            {
+                FeatureLevel = FeatureLevels.TokenRevocation,
+            },
         ];
 
     /// <summary>Returns the row of a command with which root changes users or roles.</summary>
@@ -136,4 +140,10 @@ static class AuthCommands
         var response = new AuthenticateResponse { Header = state.Header(), Token = token };
         return Outcome.Success(response) with { Token = new GrantedToken(token, grant.User, auth.Revision) };
     }
+
+    static Outcome RevokeToken(AppliedState state, Command command, LogIndex index) =>
+        Outcome.Success(new AuthenticateResponse { Header = state.Header() }) with
+        {
+            Token = new GrantedToken(command.TokenRevoke.Token, User: "", Revision: 0) { IsRevoked = true },
+        };
 }

@@ -69,6 +69,15 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         }
     }
 
+    /// <summary>The last revision that has no time, because it was copied from elsewhere, or 0.</summary>
+    public long LastUndated =>
+        view.RevisionTimes.From(Revision.None) switch
+        {
+            null => Reader.Current,
+            { IsFirst: true } first => first.Revision.Value,
+            _ => 0,
+        };
+
     public ResolvedRevision Newest => Resolved(new(Reader.Current));
 
     /// <summary>

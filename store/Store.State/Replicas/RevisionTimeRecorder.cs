@@ -32,8 +32,12 @@ sealed class RevisionTimeRecorder(TickClock clock, LocalState state, LeaderPropo
             return;
         if (state.Machine.LatestTimedRevision?.Revision == view.Revision)
             return;
-        // The revisions of a copy are older than the time at which they arrive.
-        if (view.Replication.IsCopying && view.Revision > Revision.Initial)
+        // The revisions of a copy are older than the time at which they arrive. They have no time only if the first
+        // record follows them.
+        if (
+            view.Replication.IsCopying
+            && (view.Revision > Revision.Initial || view.Replication.Cluster?.Link.Copy is not null)
+        )
             return;
         nextRecordTick = clock.After(IntervalMilliseconds);
         proposer.TryPropose((Reading with { Estimate = observer.Estimate }).ToCommand());

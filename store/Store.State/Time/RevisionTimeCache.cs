@@ -27,7 +27,8 @@ sealed class RevisionTimeCache(RevisionTimeReader times, long compacted, long no
         if (at < known.Count && known.GetValueAtIndex(at).From <= revision.Value)
             return known.GetValueAtIndex(at).TimeMs;
         var pair = times.From(revision);
-        var time = RevisionTimeReader.TimeOf(pair, nowMs) ?? 0;
+        // Without any timestamp, the next one will be the first, which dates nothing.
+        var time = pair is null && times.From(Revision.None) is null ? 0 : RevisionTimeReader.TimeOf(pair, nowMs) ?? 0;
         if (known.Count == MaxEntries)
             known.Clear();
         known[pair?.Revision.Value ?? long.MaxValue] = (revision.Value, time);

@@ -15,6 +15,9 @@ function remember(user, login) {
   sessionStorage.setItem('token', login);
 }
 
+/** InvalidArgument, PermissionDenied, FailedPrecondition and Unauthenticated. */
+const REJECTIONS = [3, 7, 9, 16];
+
 /** An error response from the store. */
 export class StoreError extends Error {
   constructor(code, message) {
@@ -24,23 +27,36 @@ export class StoreError extends Error {
 
   /** Whether the request was unauthenticated or its token has expired. */
   get needsLogin() {
-    return this.code === 16 || /user name is empty|invalid auth token/.test(this.message);
+    return this.code === 16 || /user name is empty|invalid auth token|revision of auth store is old/.test(this.message);
+  }
+
+  /** Whether the store has responded, and would respond in the same way to a repetition of the request. */
+  get isRejection() {
+    return REJECTIONS.includes(this.code);
   }
 }
 
 export const ABORTED = 10;
 export const DENIED = 7;
+export const UNAVAILABLE = 14;
 
-/** Prompts the user to log in again so that a call can be retried. It is null if no user was logged in. */
+/** Prompts the user to log in again so that a call can be retried. It is null if a login would not help. */
 let logInAgain = null;
 let pendingLogin = null;
 /** The expired token for which the user dismissed the login dialog. */
-let declined = '';
+let declined = null;
 
 export const onSessionExpired = prompt => void (logInAgain = prompt);
 
+async function errorOf(response) {
+  const result = await response.json().catch(() => ({}));
+  // Streaming endpoints nest the error in an additional object.
+  const { code, grpc_code, message } = typeof result.error === 'object' ? result.error : result;
+  return new StoreError(grpc_code ?? code, message ?? response.statusText);
+}
+
 async function send(path, body, signal) {
-  const sent = token;
+  const [sent, sender] = [token, userName()];
   const response = await fetch(path, {
     method: 'POST',
     headers: credentials(),
@@ -48,17 +64,17 @@ async function send(path, body, signal) {
     signal,
   });
   if (response.ok) return response;
-  const result = await response.json().catch(() => ({}));
-  // Streaming endpoints nest the error in an additional object.
-  const { code, grpc_code, message } = typeof result.error === 'object' ? result.error : result;
-  const error = new StoreError(grpc_code ?? code, message ?? response.statusText);
-  if (!error.needsLogin || !sent || !logInAgain) throw error;
+  const error = await errorOf(response);
+  if (!error.needsLogin || !logInAgain) throw error;
   // Many calls fail at once, so the user may already have logged in again.
-  if (token !== sent) return send(path, body, signal);
-  // Background polling must not reopen a dismissed dialog, but a user action does.
-  if (!pendingLogin && declined === sent && !navigator.userActivation?.isActive) throw error;
-  declined = sent;
-  await (pendingLogin ??= logInAgain(error).finally(() => (pendingLogin = null)));
+  if (token === sent) {
+    // Background polling must not reopen a dismissed dialog, but a user action does.
+    if (!pendingLogin && declined === sent && !navigator.userActivation?.isActive) throw error;
+    declined = sent;
+    await (pendingLogin ??= logInAgain(error).finally(() => (pendingLogin = null)));
+  }
+  // A request is never repeated in the name of another user.
+  if (userName() !== sender) throw new DOMException('another user has logged in', 'AbortError');
   return send(path, body, signal);
 }
 
@@ -125,18 +141,28 @@ export async function connectToProxy() {
   return session ? call('/local/info').catch(() => null) : null;
 }
 
-export async function logIn(name, password) {
-  const before = token;
-  token = '';
-  try {
-    remember(name, (await call('auth/authenticate', { name, password })).token);
-  } catch (error) {
-    token = before;
-    throw error;
-  }
+/** Sends a request with the given token only, and never prompts for a login. */
+async function callAs(login, path, body) {
+  const headers = { ...(login && { Authorization: login }), ...(session && { 'Console-Session': session }) };
+  const response = await fetch(urlOf(path), { method: 'POST', headers, body: JSON.stringify(body), keepalive: true });
+  if (!response.ok) throw await errorOf(response);
+  return response.json();
 }
 
-export const logOut = () => remember('', '');
+export const logIn = async (name, password) =>
+  remember(name, (await callAs('', 'auth/authenticate', { name, password })).token);
+
+/** Forgets the token and invalidates it. Returns why it may still be valid, or nothing. */
+export async function logOut() {
+  const ended = token;
+  remember('', '');
+  try {
+    return (await callAs(ended, 'session/logout', { token: ended })).warning;
+  } catch (error) {
+    if (error.needsLogin) return undefined;
+    return `the token could not be invalidated, so it is valid until it expires (${error.message})`;
+  }
+}
 
 /**
  * Yields the keys and prefixes that a user may access, which are the starting points for users with limited
@@ -156,7 +182,7 @@ export async function* permittedRanges(user, signal) {
 export async function metrics(signal) {
   const response = await fetch('/metrics', { headers: credentials(), signal });
   if ([403, 404].includes(response.status)) return null;
-  if (!response.ok) throw new Error(response.statusText);
+  if (!response.ok) throw await errorOf(response);
   const sums = {};
   for (const line of (await response.text()).split('\n')) {
     const [, name, value] = /^([a-z_:0-9]+)(?:\{.*\})? (\S+)/i.exec(line) ?? [];

@@ -1,16 +1,19 @@
 import { html, render, useEffect, useState } from './libraries.js';
-import { DENIED, call, connectToProxy, logIn, logOut, onSessionExpired, userName } from './api.js';
+import { DENIED, UNAVAILABLE, call, connectToProxy, logIn, logOut, onSessionExpired, userName } from './api.js';
 import { Access } from './access.js';
 import { currentAddress } from './address.js';
 import { Backups } from './backups.js';
 import { Changes } from './changes.js';
+import { discardDrafts, dropDrafts } from './drafts.js';
 import { showUnexpectedErrors } from './errors.js';
+import { LagNotice } from './health.js';
 import { Icon } from './icons.js';
 import { Keys } from './keys.js';
 import { Leases } from './leases.js';
 import { Overview } from './overview.js';
-import { Dialog, Failure, link } from './parts.js';
-import { useQuery } from './query.js';
+import { Dialog, Failure, Notice, link } from './parts.js';
+import { useCurrentPermissions } from './permissions.js';
+import { retryRejected, useQuery } from './query.js';
 import { Restore } from './restore.js';
 import { Tenants } from './tenants.js';
 import { Usage } from './usage.js';
@@ -29,7 +32,7 @@ const pages = {
 
 const Brand = () => html`<strong class="brand"><${Icon} name="logo" />StoreCluster</strong>`;
 
-function Login({ onDone }) {
+function Login({ proxy, onDone }) {
   const [error, setError] = useState(null);
   const submit = async event => {
     event.preventDefault();
@@ -47,6 +50,8 @@ function Login({ onDone }) {
       <label>Username <input name="name" autocomplete="username" required autofocus /></label>
       <label>Password <input name="password" type="password" autocomplete="current-password" /></label>
       <${Failure} error=${error} />
+      ${!proxy && error?.code === UNAVAILABLE && html`
+        <p class="faint">A login needs a leader. Check that a majority of the members is running and connected.</p>`}
       <button class="main">Log in</button>
     </form>`;
 }
@@ -70,12 +75,33 @@ function App({ proxy, firstUser, visit, address: { page: requested, path, parame
   const page = Object.hasOwn(pages, requested) ? requested : 'overview';
   const [user, setUser] = useState(firstUser);
   const [expired, setExpired] = useState(null);
+  const [logoutWarning, setLogoutWarning] = useState();
   useEffect(() => void (document.title = `${pages[page][0]} \u00b7 StoreCluster`), [page]);
   // Log in again through a dialog, so that unsaved edits stay on the page.
   const prompt = error => new Promise((resolve, reject) => setExpired({ resolve, reject: () => reject(error) }));
-  useEffect(() => onSessionExpired(user ? prompt : null), [user]);
+  useEffect(() => onSessionExpired(user !== null && !proxy?.user ? prompt : null), [user]);
+  const continueAs = name => {
+    if (name !== user) dropDrafts();
+    setUser(name);
+    setExpired(null);
+    expired.resolve();
+    if (name === user) retryRejected();
+  };
+  const leave = async () => {
+    if (!discardDrafts()) return;
+    onSessionExpired(null);
+    setUser(null);
+    setLogoutWarning(undefined);
+    setLogoutWarning(await logOut());
+  };
   const { value: mayListTenants } = useQuery(async signal => user && call('tenant/list', { limit: 1 }, signal), [user]);
-  if (user === null) return html`<${Entrance}><${Login} onDone=${setUser} /><//>`;
+  useCurrentPermissions(user, visit);
+  if (user === null)
+    return html`
+      <${Entrance}>
+        ${logoutWarning && html`<${Notice} level="warning">You are logged out, but ${logoutWarning}.<//>`}
+        <${Login} proxy=${proxy} onDone=${setUser} />
+      <//>`;
   const Page = pages[page][1];
   return html`
     <header class="sidebar">
@@ -86,14 +112,18 @@ function App({ proxy, firstUser, visit, address: { page: requested, path, parame
       </nav>
       <div class="account">
         ${proxy?.user ? html`<small>Connected as <strong>${proxy.user}</strong></small>` : user && html`
-          <button type="button" onClick=${() => (logOut(), setUser(null))}>Log out ${user}</button>`}
+          <button type="button" onClick=${leave}>Log out ${user}</button>`}
         <${Theme} />
       </div>
     </header>
-    <main><${Page} key=${visit} ...${{ path, parameters, user, proxy }} /></main>
+    <main key=${user}>
+      ${page !== 'overview' && html`<${LagNotice} key="lag" proxy=${proxy} />`}
+      <${Page} key=${visit} ...${{ path, parameters, user, proxy }} />
+    </main>
     ${expired && html`
-      <${Dialog} title="Your session has expired" onClose=${() => (setExpired(null), expired.reject())}>
-        <${Login} onDone=${name => (setUser(name), setExpired(null), expired.resolve())} />
+      <${Dialog} title=${user ? 'Your session has expired' : 'Authentication has been enabled'}
+        onClose=${() => (setExpired(null), expired.reject())}>
+        <${Login} proxy=${proxy} onDone=${continueAs} />
       <//>`}`;
 }
 

@@ -1,8 +1,8 @@
 import { html } from './libraries.js';
 import { call } from './api.js';
 import { ago, count, plural, size, time } from './format.js';
-import { isBackupLate } from './health.js';
-import { Card, Command, Failure, Heading, Notice, Table, link } from './parts.js';
+import { Problem, levelOf, problemsOf } from './health.js';
+import { Card, Command, Failure, Heading, Loading, Notice, Table, link } from './parts.js';
 import { useQuery } from './query.js';
 
 const when = event => (event ? html`${time(event.time_ms)} <small>${ago(event.time_ms)}</small>` : 'none');
@@ -23,7 +23,9 @@ const describeHole = ({ from_ms: from, until_ms: until, first_revision: first, l
     Number(first) <= Number(last) ? ` (revisions ${count(first)} to ${count(last)})` : ''
   }. Its backups are damaged or were never taken.`;
 
-function Status({ backups }) {
+function Status({ backups, health }) {
+  const problems = problemsOf(health, 'BACKUPS');
+  const isCurrent = health.assessment && problems.length === 0 && problemsOf(health, 'LAG').length === 0;
   const { recoverable_from_ms: from, recoverable_to_ms: to, unusable = [], holes = [], clones = [] } = backups;
   const describeFailure = ({ problem = '', time_ms: failed }) =>
     `${problem} ${Number(failed) < Number(to) ? '(Backups have succeeded since then.)' : ''}`;
@@ -34,12 +36,14 @@ function Status({ backups }) {
     ['Failure', backups.last_failure, describeFailure],
   ].map(([title, event, describe]) => [title, when(event), event && describe(event)]);
   return html`
-    <${Notice} level=${isBackupLate(backups) ? 'warning' : 'ok'}>
+    ${problems.map(problem => html`<${Notice} level=${levelOf(problem)}><${Problem} problem=${problem} /><//>`)}
+    <${Notice} level=${isCurrent ? 'ok' : 'info'}>
       <strong>
         ${to ? `Recoverable from ${time(from)} to ${time(to)} (${ago(to)}).` : 'No recovery point exists yet.'}
       </strong>
-      ${' '}Every revision in this window can be restored.${' '}
-      ${holes.length ? 'Earlier backups have holes.' : 'Before it, only daily and weekly full backups are kept.'}
+      ${to && html`
+        ${' '}Every revision in this window can be restored.${' '}
+        ${holes.length ? 'Earlier backups have holes.' : 'Before it, only daily and weekly full backups are kept.'}`}
     <//>
     ${holes.map(hole => html`<${Notice} level="warning">${describeHole(hole)}<//>`)}
     ${clones.length > 0 && html`
@@ -72,11 +76,13 @@ const Unavailable = ({ reason }) => html`
   <//>`;
 
 export function Backups() {
-  const { value, error } = useQuery(signal => call('history/backups', {}, signal), [], 10);
+  const read = signal =>
+    Promise.all([call('history/backups', {}, signal), call('history/health', { with_backups: true }, signal)]);
+  const { value: [value, health] = [], error } = useQuery(read, [], 10);
   return html`
     <${Heading} title="Backups"><a class="button" href=${link('restore')}>Restore to a point in time</a><//>
     <${Failure} error=${error} />
     ${value?.unavailable_reason
       ? html`<${Unavailable} reason=${value.unavailable_reason} />`
-      : value && html`<${Status} backups=${value} />`}`;
+      : value ? html`<${Status} backups=${value} health=${health} />` : !error && html`<${Loading} />`}`;
 }

@@ -1,6 +1,9 @@
 import { html, useState } from './libraries.js';
+import { updateAddress } from './address.js';
 import { collect } from './api.js';
 import { shown } from './bytes.js';
+import { PeriodLine, knownPeriod } from './coverage.js';
+import { Earlier } from './earlier.js';
 import { time } from './format.js';
 import { Group, idOf } from './groups.js';
 import { Card, Check, Empty, Failure, Filter, Heading, Loading, Notice, Switch, link } from './parts.js';
@@ -17,6 +20,7 @@ async function read(request, until, pages, signal) {
     found.groups.push(...(response.groups ?? []));
     found.next = response.next_revision;
     found.requiredRole = response.required_role;
+    found.coverage = response.coverage;
   }
   return found;
 }
@@ -29,52 +33,64 @@ function Groups({ place, fallBackIfDenied, deletionsOnly, withHeartbeats, namesp
     [place, namespace, deletionsOnly, withHeartbeats, until, pages],
     5,
   );
-  const undo = useUndo(proxy, reload);
+  const [restores, setRestores] = useState(0);
+  const undo = useUndo(proxy, () => (reload(), setRestores(before => before + 1)));
+  const { groups = [], next, requiredRole, coverage } = value ?? {};
+  // The backups are read again when a group has left the member's history, so that none is missing from both lists.
+  const version = `${restores} ${groups.at(-1)?.restore_revision}`;
+  const known = until ? " in this member's history up to then" : knownPeriod(coverage);
+  const unread = coverage?.backup_revision ? [] : coverage?.periods?.filter(({ kind }) => !kind || kind === 'GAP');
   return html`
     ${undo.view}
     <${Failure} error=${error} />
     <${Card} flush>
-      ${value?.groups.map(group => html`<${Group} key=${idOf(group)} ...${{ group, undo, place }} />`)}
-      ${!value?.groups.length && (busy ? html`<${Loading} />` : html`<${Empty}>No matching changes.<//>`)}
+      ${groups.map(group => html`<${Group} key=${idOf(group)} ...${{ group, undo, place }} />`)}
+      ${groups.length === 0 && (busy ? html`<${Loading} />`
+        : value && !error && html`<${Empty}>No matching changes${known}.<//>`)}
+      ${!next && coverage?.backup_revision && html`
+        <${Earlier} key=${JSON.stringify(request)} ...${{ request, version, undo, place }}
+          until=${coverage.backup_revision} isOpen=${groups.length === 0 || coverage.follows_gap} />`}
+      ${!next && unread?.toReversed().map(period => html`
+        <div class="earlier"><${PeriodLine} period=${period} /></div>`)}
     <//>
-    ${value?.next && html`<button type="button" onClick=${() => setPages(pages + 1)}>Show earlier changes</button>`}
-    ${value?.requiredRole && !value.next && html`
-      <${Notice}>Reading earlier changes requires the role <code>${value.requiredRole}</code>.<//>`}`;
+    ${next && html`<button type="button" onClick=${() => setPages(pages + 1)}>Show earlier changes</button>`}
+    ${requiredRole && !next && !coverage && html`
+      <${Notice}>Reading earlier changes requires the role <code>${requiredRole}</code>.<//>`}`;
 }
 
 /** Shows the history of a key range as a timeline, and as groups or single revisions. */
 export function Changes({ path, parameters, user, proxy }) {
   const { place, setPrefix, fallBackIfDenied, choice } = useReadableRange(user, path, parameters.only === 'key');
-  const [view, setView] = useState(parameters.view === 'revisions' ? 'revisions' : 'groups');
-  const [namespace, setNamespace] = useState(parameters.namespace ?? '');
-  const [deletionsOnly, setDeletionsOnly] = useState(false);
-  const [withHeartbeats, setWithHeartbeats] = useState(false);
-  const [picked, setPicked] = useState(null);
-  const isGrouped = view === 'groups';
-  const filters = { place, fallBackIfDenied, deletionsOnly, withHeartbeats, namespace, until: picked?.lastRevision };
+  const { namespace = '', until, start, end, revision } = parameters;
+  const [deletionsOnly, withHeartbeats] = [!!parameters.deletions, !!parameters.heartbeats];
+  const isGrouped = parameters.view !== 'revisions';
+  const pick = ({ lastRevision, start, end, revision } = {}) =>
+    updateAddress({ until: lastRevision, start, end, revision });
+  const filters = { place, fallBackIfDenied, deletionsOnly, withHeartbeats, namespace, until };
   return html`
     <${Heading} title="Changes">
       <${Switch} title="View" options=${{ groups: 'Grouped', revisions: 'Every write' }}
-        value=${view} onChange=${setView} />
+        value=${isGrouped ? 'groups' : 'revisions'} onChange=${view => updateAddress({ view })} />
     <//>
     <div class="bar">
       <${Filter} kind="wide" title="Key prefix" value=${shown(place.name)} onChange=${setPrefix} />
       ${choice}
       ${isGrouped && html`
-        <${Filter} title="Kubernetes namespace" value=${namespace} onChange=${text => setNamespace(text.trim())} />`}
-      <${Check} value=${deletionsOnly} onChange=${setDeletionsOnly}>Deletions only<//>
-      <${Check} value=${withHeartbeats} onChange=${setWithHeartbeats}>Show heartbeats<//>
+        <${Filter} title="Kubernetes namespace" value=${namespace}
+          onChange=${text => updateAddress({ namespace: text.trim() })} />`}
+      <${Check} value=${deletionsOnly} onChange=${deletions => updateAddress({ deletions })}>Deletions only<//>
+      <${Check} value=${withHeartbeats} onChange=${heartbeats => updateAddress({ heartbeats })}>Show heartbeats<//>
     </div>
     <${Timeline} title="Timeline" fields=${place.fields} withHeartbeats=${withHeartbeats}
-      selectedMs=${picked?.start} onSelect=${setPicked}>
-      ${picked && html`
+      selectedMs=${Number(start)} onSelect=${pick}>
+      ${until && html`
         <div class="actions">
-          <span>Showing changes up to <strong>${time(picked.end)}</strong></span>
-          <button type="button" onClick=${() => setPicked(null)}>Show latest</button>
-          <a class="button main"
-            href=${link('restore', place.name, { namespace, to: picked.revision, at: picked.start })}>
-            Restore to ${time(picked.start)}
-          </a>
+          <span>Showing changes up to <strong>${time(end) || `revision ${until}`}</strong></span>
+          <button type="button" onClick=${() => pick()}>Show latest</button>
+          ${revision && html`
+            <a class="button main" href=${link('restore', place.name, { namespace, to: revision, at: start })}>
+              Restore to ${time(start)}
+            </a>`}
         </div>`}
     <//>
     <${isGrouped ? Groups : Revisions} ...${filters} proxy=${proxy} />`;

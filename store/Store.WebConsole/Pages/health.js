@@ -1,95 +1,69 @@
-// Derives the cluster's problems from what this member reports. The thresholds match those of the operator's alerts.
-import { ago, duration, plural, size, time } from './format.js';
-import { sourceOf } from './standby.js';
+// Shows the health that the member has assessed. The page adds only what a member cannot report: that it is not heard.
+import { html } from './libraries.js';
+import { StoreError, UNAVAILABLE, call } from './api.js';
+import { timesOf } from './coverage.js';
+import { time } from './format.js';
+import { Command, Notice } from './parts.js';
+import { retryRejected, useQuery } from './query.js';
+import { SuggestedCommand } from './suggested-command.js';
 
-const NEAR_QUOTA = 0.8;
-const MAX_BACKUP_LAG_MS = 300e3;
-const MAX_STANDBY_LAG_MS = 60e3;
-const CERTIFICATE_WARNING_MS = 14 * 86400e3;
+const LEVELS = { HEALTHY: 'ok', WARNING: 'warning', CRITICAL: 'critical' };
 
-const critical = (title, advice, command) => ({ level: 'critical', title, advice, command });
-const warning = (title, advice, command) => ({ level: 'warning', title, advice, command });
+export const levelOf = ({ severity = 'HEALTHY' }) => LEVELS[severity];
 
-export const isUnreachable = ({ health }, { ID }) => health.unreachable_members?.includes(ID);
+export const problemsOf = (health, topic) => health?.assessment?.problems?.filter(one => one.topic === topic) ?? [];
 
-export const isBackupLate = backups => Date.now() - (backups.recoverable_to_ms ?? 0) > MAX_BACKUP_LAG_MS;
+export const Problem = ({ problem, proxy }) => html`
+  <strong>${problem.title}${problem.from_ms && ` ${timesOf(problem)}`}.</strong> ${problem.advice}
+  ${problem.see_standby_status && html`
+    ${' '}This command shows the details:<${SuggestedCommand} request=${{ standby_status: true }} proxy=${proxy} />`}
+  ${problem.command && html`<${Command} text=${problem.command} />`}
+  ${problem.action && html`<p><button type="button" onClick=${retryRejected}>${problem.action}</button></p>`}`;
 
-function* quorumProblems(cluster) {
-  const { status, members } = cluster;
-  if (!status.leader)
-    yield critical('The cluster has no leader',
-      'Writes fail until a majority of the members is running and connected. Start the members that are down.');
-  for (const member of members.filter(one => isUnreachable(cluster, one)))
-    yield warning(`Member ${member.name || BigInt(member.ID).toString(16)} is unreachable`,
-      `Check that it is running, and that this member can connect to ${member.peerURLs?.join(', ')}.`);
-  if (status.isRecovering || status.isRebuilding)
-    yield warning('This member is resyncing from the other members',
-      'It recovers automatically. Keep the other members running until it has finished.');
+function failureProblem(error, failedAt, proxy) {
+  if (error.needsLogin && !proxy?.user)
+    return {
+      title: 'The member requires a login',
+      advice: 'Authentication has been enabled, the session has expired, or the user or its password has changed.',
+      action: 'Log in',
+    };
+  if (error.isRejection)
+    return { title: 'The member rejects your requests', advice: `Cause: ${error.message}.`, action: 'Try again' };
+  if (error instanceof StoreError)
+    return {
+      title: error.code === UNAVAILABLE ? 'The store has been unavailable' : 'Requests have been failing',
+      from_ms: failedAt,
+      advice: `Cause: ${error.message}.`,
+    };
+  return {
+    title: 'This member has not responded',
+    from_ms: failedAt,
+    advice: 'Check that the member is running, and "store console" too if you use it.',
+  };
 }
 
-function* standbyProblems({ health: { standby } }) {
-  if (!standby) return;
-  const [self, source] = [standby.is_shadow ? 'shadow' : 'standby', sourceOf(standby)];
-  const details = ['This command shows the details:', { standby_status: true }];
-  if (standby.is_blocked)
-    yield critical(`This ${self} does not follow ${source}, so it lacks the latest changes`, ...details);
-  else if (standby.is_copying) yield warning(`This ${self} is copying ${source}`, ...details);
-  else if (standby.lag_ms > MAX_STANDBY_LAG_MS)
-    yield warning(`This ${self} is ${duration(standby.lag_ms)} behind ${source}`, ...details);
+/** Returns what the Overview page shows: { level, title, problems }. */
+export function verdictOf({ health, error, failedAt, proxy }) {
+  if (error) return { level: 'critical', title: 'Health unknown', problems: [failureProblem(error, failedAt, proxy)] };
+  const { assessment, version } = health;
+  if (assessment) return { level: levelOf(assessment), title: assessment.title, problems: assessment.problems ?? [] };
+  const problem = {
+    title: `This member runs version ${version}, which does not assess its health`,
+    advice: 'Until it is upgraded, check it with this command:',
+    command: 'etcdctl endpoint status --write-out table',
+  };
+  return { level: 'info', title: 'Health unknown', problems: [problem] };
 }
 
-function* storageProblems({ status, members }) {
-  const { alarms = [], dbSizeInUse: used, dbSizeQuota: quota } = status;
-  if (alarms.some(({ alarm }) => alarm === 'NOSPACE'))
-    yield critical('Storage is full, so writes are rejected',
-      'Delete keys and compact the history, or raise the quota. Then clear the alarm:', 'etcdctl alarm disarm');
-  else if (quota > 0 && used / quota > NEAR_QUOTA)
-    yield warning(`${size(used)} of the ${size(quota)} quota is in use`,
-      'Writes are rejected at the limit. Find the largest prefixes on the Usage page, or raise the quota.');
-  for (const { memberID } of alarms.filter(({ alarm }) => alarm === 'CORRUPT'))
-    yield critical(`The data of ${members.find(({ ID }) => ID === memberID)?.name ?? 'a member'} is inconsistent`,
-      'Replace the member, and then clear the alarm:', 'etcdctl alarm disarm');
-  if (status.isMemoryFull)
-    yield critical('Memory is full, so new keys are rejected', 'Delete keys, or give the members more memory.');
-}
-
-function* certificateProblems({ health }) {
-  for (const { name, expires_ms: expires } of health.certificates ?? []) {
-    const left = expires - Date.now();
-    const advice = 'Renew it; no restart is needed. With kubeadm, run this on each control plane node:';
-    const command = `kubeadm certs renew etcd-${name === 'peer' ? 'peer' : 'server'}`;
-    if (left <= 0) yield critical(`The ${name} certificate has expired`, advice, command);
-    else if (left < CERTIFICATE_WARNING_MS)
-      yield warning(`The ${name} certificate expires in ${duration(left)}`, advice, command);
-  }
-}
-
-function* backupProblems({ backups, health }) {
-  if (!backups) return;
-  const { unavailable_reason: reason, recoverable_to_ms: latest, last_verification: verification } = backups;
-  if (reason)
-    yield warning('This member reports no backups',
-      'Start a backup agent, unless one runs on another member. Without backups, losing the disks loses the data.');
-  // The backups of a standby that is behind are late too, which has been reported with its cause.
-  else if (isBackupLate(backups) && !(latest && health.standby?.lag_ms > MAX_STANDBY_LAG_MS))
-    yield warning(latest ? `The last backup was ${ago(latest)}` : 'No backup has completed yet',
-      backups.last_failure?.problem ?? "Check the backup agent's log.");
-  if (verification?.failed)
-    yield warning('The last restore verification failed', verification.problem ?? "Check the backup agent's log.");
-  if (backups.unusable?.length)
-    yield warning(`${plural(backups.unusable.length, 'backup')} cannot be used`, 'The Backups page lists the reasons.');
-}
-
-/** Returns { level, title, problems }, with the critical problems first. `failedAt` is set if the member is down. */
-export function assess(cluster, failedAt) {
-  const problems = failedAt
-    ? [critical(`This member has not responded since ${time(failedAt)}`,
-      'This page may be stale. Check that the member is running, and "store console" too if you use it.')]
-    : [quorumProblems, standbyProblems, storageProblems, certificateProblems, backupProblems]
-      .flatMap(find => [...find(cluster)]);
-  const { critical: urgent = [], warning: others = [] } = Object.groupBy(problems, ({ level }) => level);
-  if (urgent.length) return { level: 'critical', title: 'Action required', problems: [...urgent, ...others] };
-  if (others.length)
-    return { level: 'warning', title: `Available, with ${plural(others.length, 'warning')}`, problems };
-  return { level: 'ok', title: 'Healthy', problems };
+/** Warns that a standby is behind, because its keys and its history would look like those of an idle source. */
+export function LagNotice({ proxy }) {
+  const { value: health } = useQuery(signal => call('history/health', {}, signal), [], 5);
+  // Version 0.1.0 reports its lag, but does not judge it.
+  if (health?.standby && !health.assessment && !health.standby.is_copying)
+    return html`
+      <${Notice}>
+        This member has what was written to its source until ${time(Date.now() - (health.standby.lag_ms ?? 0))}.
+      <//>`;
+  return problemsOf(health, 'LAG').map(problem => html`
+    <${Notice} level=${levelOf(problem)}><${Problem} problem=${problem} proxy=${proxy} /><//>`);
 }

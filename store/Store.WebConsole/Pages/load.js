@@ -1,5 +1,5 @@
 import { html } from './libraries.js';
-import { metrics } from './api.js';
+import { metrics, userName } from './api.js';
 import { LineChart, STEPS } from './chart.js';
 import { size } from './format.js';
 import { useQuery } from './query.js';
@@ -14,9 +14,11 @@ const READS = ['grpc_server_started_total/Range', 'grpc_server_started_total/Ran
 
 /** The samples outlive the page, so that the charts continue after a visit to another page. */
 let recent = [];
+let sampledBy = '';
 
 async function sample(signal) {
   const sums = await metrics(signal);
+  if (sampledBy !== userName()) [recent, sampledBy] = [[], userName()];
   const at = Date.now();
   recent = sums ? [...recent.filter(old => old.at > at - SPAN_MS), { at, sums }] : [];
   return recent;
@@ -26,8 +28,8 @@ const rounded = number => number.toLocaleString(undefined, { maximumFractionDigi
 
 /** Charts the member's load over the last two minutes, if the user may read its metrics. */
 export function Load() {
-  const { value: samples = [] } = useQuery(sample, [], SECONDS);
-  if (samples.length === 0) return null;
+  const { value: samples = [], error } = useQuery(sample, [], SECONDS);
+  if (error || samples.length === 0) return null;
   const increase = (at, name) => Math.max(0, (samples[at].sums[name] ?? 0) - (samples[at - 1].sums[name] ?? 0));
   const between = compute => samples.map((_, at) => (at === 0 ? null : compute(at)));
   const seconds = at => (samples[at].at - samples[at - 1].at) / 1000;

@@ -78,7 +78,7 @@ export function Revisions({ place, fallBackIfDenied, deletionsOnly, withHeartbea
         <${Revision} key=${revision} ...${{ changes, undo, place }}
           isTruncated=${value.more && revision === all.at(-1)[0]} />`)}
       ${!busy && all.length === 0 && html`
-        <${Empty}>No changes in this member's history${older && ' or in the backups'}.<//>`}
+        <${Empty}>No changes in this member's history${older && ' or in the latest backups'}.<//>`}
       ${all.length > revisions.length && html`
         <${Empty}>${plural(all.length - revisions.length, 'heartbeat')} hidden.<//>`}
       ${busy && html`<${Loading}>${older ? 'Searching backups' : 'Loading'}<//>`}

@@ -1,6 +1,8 @@
 import { html, uPlot, useMemo, useRef, useState } from './libraries.js';
+import { currentAddress, updateAddress } from './address.js';
 import { collect } from './api.js';
 import { Plot, STEPS, color } from './chart.js';
+import { Periods, periodOf } from './coverage.js';
 import { count, duration, plural, time } from './format.js';
 import { Card, Empty, Loading } from './parts.js';
 import { useQuery } from './query.js';
@@ -9,8 +11,10 @@ const SPANS = { 900: 'Last 15 minutes', 3600: 'Last hour', 21600: 'Last 6 hours'
 
 async function read(fields, seconds, signal) {
   const since = seconds > 0 ? { age_ms: seconds * 1000 } : undefined;
-  const { buckets = [], bucket_ms: length, header } = await collect('history/timeline', { ...fields, since }, signal);
-  return buckets.map(({ start_ms: start, revision, writes = 0, deletions = 0, heartbeats = 0 }, at) => ({
+  const response = await collect('history/timeline', { ...fields, since }, signal);
+  const { buckets = [], bucket_ms: length, header, coverage } = response;
+  const lag = periodOf(coverage, 'LAG');
+  const all = buckets.map(({ start_ms: start, revision, writes = 0, deletions = 0, heartbeats = 0 }, at) => ({
     start: Number(start),
     end: Number(start) + Number(length),
     revision,
@@ -18,7 +22,9 @@ async function read(fields, seconds, signal) {
     writes: Number(writes),
     deletions: Number(deletions),
     heartbeats: Number(heartbeats),
+    isPending: !!lag && Number(start) >= Number(lag.from_ms ?? 0),
   }));
+  return { buckets: all, coverage };
 }
 
 /** Returns the bucket that a key selects. Page Up and Page Down jump between deletions. */
@@ -33,8 +39,9 @@ const target = (key, at, buckets) => ({
   PageUp: buckets.findIndex((bucket, index) => index > at && bucket.deletions),
 })[key];
 
-const describe = ({ start, writes, deletions }) =>
-  `${time(start)}: ${plural(writes, 'write')}, ${plural(deletions, 'deletion')}`;
+const describe = ({ start, writes, deletions, isPending }) =>
+  isPending && !writes && !deletions ? `${time(start)}: not received yet`
+  : `${time(start)}: ${plural(writes, 'write')}, ${plural(deletions, 'deletion')}`;
 
 const bars = tone =>
   ({ fill: color(tone), width: 0, points: { show: false }, paths: uPlot.paths.bars({ size: [0.8] }) });
@@ -65,6 +72,7 @@ function Bars({ buckets, selectedMs, shadesLater, withHeartbeats, onSelect }) {
     event.preventDefault();
     select(index);
   };
+  const pending = buckets.findIndex(({ isPending }) => isPending);
   const described = buckets[hovered] ?? buckets[selected];
   return html`
     <div class="timeline">
@@ -77,6 +85,7 @@ function Bars({ buckets, selectedMs, shadesLater, withHeartbeats, onSelect }) {
         onPointerMove=${event => setHovered(pointedAt(event))} onPointerLeave=${() => setHovered(-1)}>
         ${buckets.map(({ deletions }, at) => deletions > 0 && html`
           <span class="mark" style=${{ left: share(at + 0.5) }} />`)}
+        ${pending >= 0 && html`<span class="pending" style=${{ left: share(pending), right: 0 }} />`}
         ${buckets[hovered] && html`<span class="hovered" style=${{ left: share(hovered), width: share(1) }} />`}
         ${selected >= 0 && html`
           <span class="selected"
@@ -97,18 +106,21 @@ function Bars({ buckets, selectedMs, shadesLater, withHeartbeats, onSelect }) {
  * with `revision` as of its start and `lastRevision` as of its end.
  */
 export function Timeline({ title, fields, children, ...selection }) {
-  const [seconds, setSeconds] = useState('3600');
-  const { value: buckets, error } = useQuery(signal => read(fields, seconds, signal), [fields, seconds], 10);
+  const { span } = currentAddress().parameters;
+  const seconds = Object.hasOwn(SPANS, span) ? span : '3600';
+  const { value, error } = useQuery(signal => read(fields, seconds, signal), [fields, seconds], 10);
+  const { buckets, coverage } = value ?? {};
   const spans = html`
-    <select aria-label="Time range" value=${seconds} onChange=${event => setSeconds(event.target.value)}>
+    <select aria-label="Time range" value=${seconds} onChange=${event => updateAddress({ span: event.target.value })}>
       ${Object.keys(SPANS).sort((a, b) => (Number(a) || Infinity) - (Number(b) || Infinity))
         .map(span => html`<option value=${span}>${SPANS[span]}</option>`)}
     </select>`;
   return html`
     <${Card} title=${title} action=${spans}>
-      ${buckets?.length ? html`<${Bars} buckets=${buckets} ...${selection} />`
+      ${buckets?.length && !error ? html`<${Bars} buckets=${buckets} ...${selection} />`
         : error || buckets ? html`<${Empty}>No timeline is available. ${error?.message}<//>`
         : html`<${Loading} />`}
+      ${value && !error && html`<${Periods} coverage=${coverage} />`}
       ${children}
     <//>`;
 }

@@ -1,6 +1,7 @@
-import { html, useState } from './libraries.js';
+import { html } from './libraries.js';
+import { updateAddress } from './address.js';
 import { collect } from './api.js';
-import { range, shown } from './bytes.js';
+import { shown } from './bytes.js';
 import { count, plural, size } from './format.js';
 import { Card, Empty, Failure, Heading, Loading, Meter, Switch, Table, link } from './parts.js';
 import { useQuery } from './query.js';
@@ -8,21 +9,10 @@ import { useReadableRange } from './ranges.js';
 
 const GROUPINGS = { PREFIX: 'Prefix', RESOURCE: 'Resource', NAMESPACE: 'Namespace' };
 const SECONDS = 60;
-/** A directory with this share of the data is shown as its subdirectories, because it is no information on its own. */
-const DOMINANT = 0.9;
-const MAX_DESCENTS = 3;
 
 const isDirectory = ({ prefix = '' }) => atob(prefix).endsWith('/');
 
-async function readLargest(fields, limit, signal) {
-  let { entries = [], total } = await collect('history/usage', { ...fields, limit }, signal);
-  const dominates = entry => entry && isDirectory(entry) && entry.bytes / total.bytes > DOMINANT;
-  for (let depth = 0; depth < MAX_DESCENTS && dominates(entries[0]); depth++) {
-    const inner = await collect('history/usage', { ...range(atob(entries[0].prefix)), limit }, signal);
-    entries = [...(inner.entries ?? []), ...entries.slice(1)].sort((a, b) => b.bytes - a.bytes);
-  }
-  return { entries: entries.slice(0, limit), total };
-}
+const readLargest = (fields, limit, signal) => collect('history/usage', { ...fields, limit, with_parts: true }, signal);
 
 function nameOf(entry, by) {
   if (by === 'RESOURCE') return entry.name;
@@ -38,10 +28,13 @@ function nameOf(entry, by) {
 function Entries({ usage: { entries = [], total }, by }) {
   if (entries.length === 0) return html`<${Empty}>No ${by === 'PREFIX' ? 'keys' : 'Kubernetes objects'} found.<//>`;
   const rows = entries.map(entry => [
-    nameOf(entry, by),
+    html`<span class=${entry.depth && 'part'} style=${{ '--depth': entry.depth }}>${nameOf(entry, by)}</span>`,
     count(entry.keys),
     html`<span class="share"><span>${size(entry.bytes)}</span><${Meter} value=${entry.bytes / total.bytes} /></span>`,
   ]);
+  const rest = field => entries.reduce((left, entry) => left - (entry.depth ? 0 : entry[field] ?? 0), total[field]);
+  if (rest('keys') > 0)
+    rows.push([html`<span class="faint">All others</span>`, count(rest('keys')), size(rest('bytes'))]);
   return html`<${Table} title="Usage" columns=${[GROUPINGS[by], 'Keys', 'Size']} rows=${rows} />`;
 }
 
@@ -54,9 +47,9 @@ export function LargestPrefixes({ place }) {
     <//>`;
 }
 
-export function Usage({ path, user }) {
+export function Usage({ path, parameters, user }) {
   const { place, fallBackIfDenied, choice } = useReadableRange(user, path);
-  const [by, setBy] = useState('PREFIX');
+  const by = Object.hasOwn(GROUPINGS, parameters.by) ? parameters.by : 'PREFIX';
   const read = signal =>
     by === 'PREFIX'
       ? readLargest(place.fields, 100, signal)
@@ -65,7 +58,8 @@ export function Usage({ path, user }) {
   const title = !busy && value?.total && `${size(value.total.bytes)} in ${plural(value.total.keys, 'key')}`;
   return html`
     <${Heading} title="Usage">
-      ${choice}<${Switch} title="Group by" options=${GROUPINGS} value=${by} onChange=${setBy} />
+      ${choice}
+      <${Switch} title="Group by" options=${GROUPINGS} value=${by} onChange=${next => updateAddress({ by: next })} />
     <//>
     <p class="bar faint">
       <span>Current keys and values${path && html` in <code>${shown(path)}</code>`}, without their history.</span>

@@ -98,8 +98,7 @@ static class ClientApi
         if (options.AutoFinalizeAfter is { } delay)
             _ = new AutoFinalizer(upgrades, node, Time, logger).RunAsync(delay, host.Lifetime.ApplicationStopping);
         var table = new MethodTable([
-            .. Methods(options, member, flow, tenants, access, tokens, agents, pacer, logger),
-            .. HistoryMethods.Methods(new MemberHealthHandler(member, () => tls?.CertificateExpiry, Time)),
+            .. Methods(options, member, flow, tenants, access, tokens, agents, pacer, tls, logger),
             .. replication,
             .. UpgradeMethods.Methods(upgrades),
         ]);
@@ -153,6 +152,7 @@ static class ClientApi
         ITokens tokens,
         AgentPool agents,
         BatchPacer pacer,
+        TlsAcceptor? tls,
         ILogger logger
     )
     {
@@ -178,6 +178,7 @@ static class ClientApi
         );
         var snapshots = new SnapshotService(node, identity, flow, logger);
         var tenants = new TenantService(identity, node, api, activity);
+        var backups = new BackupStatusCache(agents, Time);
         return
         [
             .. EtcdMethods.Methods(kv, new(node, identity, api, flow)),
@@ -186,13 +187,17 @@ static class ClientApi
             .. EtcdMethods.Methods(new ClusterService(identity, node, peers)),
             .. EtcdMethods.Methods(maintenance, snapshots),
             .. EtcdMethods.Methods(auth),
+            .. SessionMethods.Methods(new(tokens)),
             .. EtcdMethods.Methods(new LockService(queue), new(queue), new(queue, node, identity, flow)),
             .. EtcdMethods.Methods(
                 new HealthService(node, EtcdMethods.Services.Select(service => service.FullName), Time)
             ),
             .. TenantMethods.Methods(tenants),
             .. TenantMethods.Methods(snapshots, new(node, tenants, new(node, api), pacer, api)),
-            .. HistoryMethods.Create(api, identity, node, flow, access, agents, tenants),
+            .. HistoryMethods.Create(api, identity, node, flow, access, agents, backups, tenants),
+            .. HistoryMethods.Methods(
+                new MemberHealthHandler(member, maintenance, backups, () => tls?.CertificateExpiry, Time)
+            ),
             .. BackupMethods.Create(new(node, identity, flow, TimeProvider.System), agents),
         ];
     }

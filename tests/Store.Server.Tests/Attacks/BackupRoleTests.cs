@@ -54,7 +54,10 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("storecluster.history.HistoryService/Bounds", new BoundsRequest(), true),
         ("storecluster.history.HistoryService/Backups", new BackupsRequest(), true),
         ("storecluster.history.HistoryService/Health", new HealthRequest(), true),
+        ("storecluster.history.HistoryService/Permissions", new PermissionsRequest(), true),
+        ("storecluster.session.SessionService/LogOut", new Protocol.Sessions.LogOutRequest(), true),
         // All other calls are denied.
+        ("storecluster.history.HistoryService/Search", new SearchRequest { Key = Text("a") }, false),
         ("storecluster.backup.Backup/Administer", new AdministerRequest(), false),
         ("storecluster.history.HistoryService/Timeline", new TimelineRequest { Key = Text("a") }, false),
         ("storecluster.history.HistoryService/Activity", new ActivityRequest { Key = Text("a") }, false),

@@ -19,6 +19,7 @@ static class MethodRows
                 typeof(EtcdMethods),
                 typeof(TenantMethods),
                 typeof(HistoryMethods),
+                typeof(Store.Api.Tokens.SessionMethods),
                 typeof(Store.Replication.Service.ReplicationMethods),
                 typeof(Store.Api.Upgrades.UpgradeMethods),
             }

@@ -83,6 +83,16 @@ static class IsolationCases
                 }
             ),
             ("HistoryService/Usage", new UsageRequest { Key = at.Key, RangeEnd = at.End }),
+            (
+                "HistoryService/Search",
+                new SearchRequest
+                {
+                    Key = at.Key,
+                    RangeEnd = at.End,
+                    WithDeleted = true,
+                }
+            ),
+            ("HistoryService/Permissions", new PermissionsRequest()),
             ("HistoryService/Health", new HealthRequest()),
             ("HistoryService/Restore", new RestoreRequest(Restore(at)) { DryRun = true }),
             ("HistoryService/Revert", new RevertRequest { Revision = at.Since + 2, DryRun = true }),
@@ -94,6 +104,7 @@ static class IsolationCases
             ("Cluster/MemberList", new MemberListRequest()),
             ("Auth/AuthStatus", new AuthStatusRequest()),
             ("Auth/Authenticate", new AuthenticateRequest { Name = "victim", Password = "guess" }),
+            ("SessionService/LogOut", new Protocol.Sessions.LogOutRequest { Token = "guess.1" }),
             ("Backup/Role", new RoleRequest()),
             ("Health/Check", new HealthCheckRequest()),
             ("Health/Watch", new HealthCheckRequest()),

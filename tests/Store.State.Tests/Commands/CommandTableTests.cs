@@ -22,6 +22,7 @@ public sealed class CommandTableTests
         Operation.Finalize,
         Operation.Divergence,
         Operation.TokenGrant,
+        Operation.TokenRevoke,
         Operation.DiskSpace,
         Operation.RevisionTime,
         Operation.Incarnation,

@@ -8,7 +8,13 @@ public static class BrowserStory
     /// <param name="script">The file name, such as visit.js.</param>
     /// <param name="store">The client URL of a member.</param>
     /// <param name="link">The link of a running <c>store console</c>.</param>
-    public static async Task RunAsync(string script, string store, string? link = null)
+    /// <param name="certificates">The CA that the browser trusts, and the client certificate that it presents.</param>
+    public static async Task RunAsync(
+        string script,
+        string store,
+        string? link = null,
+        ClusterCertificates? certificates = null
+    )
     {
         var token = TestContext.Current.CancellationToken;
         var directory = await NodeProgram.InstallAsync(
@@ -17,6 +23,11 @@ public static class BrowserStory
             link is null ? "console" : "console-proxy"
         );
         string[] all = [Path.Combine(directory, script), store, directory, link ?? ""];
-        (await Shell.RunAsync("node", all, null, TimeSpan.FromMinutes(15), cancellationToken: token)).Succeeded();
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal);
+        if (certificates?.ClientFiles is var (ca, certificate, key))
+            (environment["STORE_CA"], environment["STORE_CERT"], environment["STORE_KEY"]) = (ca, certificate, key);
+        (
+            await Shell.RunAsync("node", all, environment, TimeSpan.FromMinutes(15), cancellationToken: token)
+        ).Succeeded();
     }
 }
