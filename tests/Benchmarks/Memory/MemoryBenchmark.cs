@@ -80,14 +80,13 @@ sealed class MemoryBenchmark(Options options)
                 Add($"{workload.Title} at {EventGoalBudget} MiB", EventGoalBudget, $"| {EventGoal:N0} (goal)", cells);
             }
         }
+        var limited = hasCgroups ? "in" : "**without**";
         return $"""
 
             etcd's size is the one at which its peak resident memory, including mapped files, reaches the budget.
-            Beyond a capped size, it is extrapolated. The store ran {(
-                hasCgroups ? "in" : "**without**"
-            )} a cgroup limit.
+            Beyond a capped size, it is extrapolated. The store ran {limited} a cgroup limit.
 
-            | workload | budget, MiB | etcd's size | size run on the store | result | peak MiB | most that the store holds |
+            | workload | budget, MiB | etcd's size | size run | result | peak MiB | most that the store holds |
             |---|---|---|---|---|---|---|
             {rows}
             """;
@@ -138,7 +137,8 @@ sealed class MemoryBenchmark(Options options)
 
         // No metric has the limit of watchers or connections.
         var isRefused = await FindRefusalAsync(store, load.GrowAsync(cap, stop)) is not null;
-        return $"{result} | {(isRefused ? "" : "at least ")}{load.Size:N0}{(store.IsRunning ? "" : ", **and then exits**")}";
+        var exit = store.IsRunning ? "" : ", **and then exits**";
+        return $"{result} | {(isRefused ? "" : "at least ")}{load.Size:N0}{exit}";
     }
 
     static async Task<string?> FindRefusalAsync(MemberProcess store, Task load)
