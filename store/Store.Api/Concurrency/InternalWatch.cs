@@ -41,7 +41,7 @@ public sealed class InternalWatch : IDisposable
     /// <summary>
     /// Waits for at least one event and returns the next events in order. Returns <c>null</c> if compaction has removed
     /// some of them, in which case the caller must read the keys again. The memory for sending the events stays
-    /// reserved until the next call.
+    /// reserved until the next call. Of a large revision, only each range's first put and first deletion are returned.
     /// </summary>
     /// <exception cref="OperationCanceledException">The token was canceled.</exception>
     public async Task<IReadOnlyList<StoredEvent>?> NextAsync(CancellationToken cancellationToken)
@@ -82,11 +82,23 @@ public sealed class InternalWatch : IDisposable
     (StoredEvent[]? Events, bool More) Pull(long maxBytes)
     {
         List<WatchReply> responses = [];
-        var more = stream.Pull(feed.History, responses, maxBytes);
-        return responses.Exists(response => response.Kind == WatchReplyKind.Compacted)
-            ? (null, more)
-            : ([.. responses.SelectMany(response => response.Events ?? []).Select(e => e.Stored)], more);
+        try
+        {
+            var more = stream.Pull(feed.History, responses, maxBytes);
+            return responses.Exists(response => response.Kind == WatchReplyKind.Compacted)
+                ? (null, more)
+                : ([.. responses.SelectMany(EventsOf).Select(e => e.Stored)], more);
+        }
+        catch (EventsLostException)
+        {
+            return (null, false);
+        }
     }
+
+    static IEnumerable<WatchEvent> EventsOf(WatchReply response) =>
+        response.Events is LazyList<WatchEvent> large
+            ? large.DistinctBy(e => e.Stored.IsDelete)
+            : response.Events ?? [];
 
     void ReleaseMemory()
     {

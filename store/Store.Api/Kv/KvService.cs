@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using Google.Protobuf;
 using Store.Node.Loop;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Rpc.Calls;
@@ -53,7 +55,9 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     internal static readonly TimeSpan CompactionPollInterval = TimeSpan.FromMilliseconds(10);
 
     readonly FairLimiter memory = flow.Bytes.Responses;
-    readonly long maxDeletedKeys = options.Memory.DeletedKeys;
+    readonly LargeResponses large = new(identity, node, flow);
+
+    long MaxDeletedKeys => node.View.Cluster.FeatureLevel < FeatureLevels.LargeState ? options.Memory.DeletedKeys : 0;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RpcResult> RangeAsync(RangeRequest request, RpcCall call)
@@ -106,8 +110,8 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     /// </summary>
     async ValueTask<RpcResult> StreamRangeAsync(RangeRequest request, RpcCall call)
     {
-        var pages = new RangePageWriter(call, memory, request);
-        await pages.ReserveAsync(node.View);
+        var pages = new RangePageWriter(call, flow);
+        await pages.ReserveAsync(node.View, request);
         PinnedView? view = null;
         var hasResponse = false;
         try
@@ -154,7 +158,9 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         ProposeWithCostCheckAsync(new() { Put = request }, call);
 
     public ValueTask<RpcResult> DeleteRangeAsync(DeleteRangeRequest request, RpcCall call) =>
-        ProposeWithCostCheckAsync(new() { DeleteRange = request }, call);
+        NeedsStreaming(call) && PreviousRows.TakeFrom(request) is { } previous
+            ? StreamPreviousAsync(previous, call)
+            : ProposeWithCostCheckAsync(new() { DeleteRange = request }, call);
 
     /// <summary>
     /// Rejects a transaction that has too many comparisons and operations, without decoding it. For any other
@@ -180,7 +186,50 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     /// whose read permissions must be checked against the same state that is read. The second is an active NOSPACE
     /// alarm, which must reject every transaction that could write.
     /// </remarks>
-    public ValueTask<RpcResult> TxnAsync(TxnRequest request, RpcCall call) => TxnAsync(request, call.Cost, call);
+    public ValueTask<RpcResult> TxnAsync(TxnRequest request, RpcCall call)
+    {
+        // The JSON gateway holds the whole response of each operation in memory.
+        if (!NeedsStreaming(call) || call.IsViaGateway)
+            return TxnAsync(request, call.Cost, call);
+        if (RequestValidation.IsReadOnly(request))
+            return StreamTxnAsync(request, call);
+        return PreviousRows.TakeFrom(request) is { } previous
+            ? StreamPreviousAsync(previous, call)
+            : TxnAsync(request, call.Cost, call);
+    }
+
+    /// <summary>
+    /// Returns whether a call exceeds the limits of a buffered response. A member with corrupt rows does not stream,
+    /// because a response cannot fail with an error status in the middle of a message.
+    /// </summary>
+    bool NeedsStreaming(RpcCall call) =>
+        call.Cost.Check(memory.Budget, maxDeletedKeys: 0) != StoreError.None
+        && node.Condition == StateCondition.Healthy;
+
+    async ValueTask<RpcResult> StreamTxnAsync(TxnRequest request, RpcCall call)
+    {
+        var error = await WaitUntilReadableAsync(RequestValidation.IsSerializable(request), call);
+        if (error != StoreError.None)
+            return error;
+        var result = await large.ReadAsync(request, call);
+        // A transaction that cannot be streamed fails with the limit that it exceeds otherwise.
+        return result.Error == StoreError.TransactionTooLong
+            ? call.Cost.Check(memory.Budget, maxDeletedKeys: 0)
+            : result;
+    }
+
+    async ValueTask<RpcResult> StreamPreviousAsync(PreviousRows previous, RpcCall call)
+    {
+        var cost = await node.EstimateAsync(previous.Request, call, flow);
+        if (cost.Check(memory.Budget, MaxDeletedKeys) is not StoreError.None and var excess)
+            return excess;
+        return await large.DeleteAsync(previous, cost, call, () =>
+            ProposeAsync(CommandOf(previous.Request), cost, call)
+        );
+
+        static Command CommandOf(IMessage request) =>
+            request is TxnRequest txn ? new() { Txn = txn } : new() { DeleteRange = (DeleteRangeRequest)request };
+    }
 
     /// <summary>Executes a transaction that the pipeline has not seen, such as a step of a lock.</summary>
     internal async ValueTask<RpcResult> RunStepAsync(TxnRequest request, RpcCall call) =>
@@ -284,7 +333,7 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     /// <summary>Returns whether a command is within the limits and needs no memory permit.</summary>
     bool IsCheap(CommandCost cost) =>
         cost.ResponseCost <= Math.Min(SmallResponseBytes, memory.Budget / 256)
-        && cost.Check(memory.Budget, maxDeletedKeys) == StoreError.None;
+        && cost.Check(memory.Budget, MaxDeletedKeys) == StoreError.None;
 
     ValueTask<RpcResult> ProposeWithCostCheckAsync(Command command, RpcCall call) =>
         IsCheap(call.Cost) ? ProposeAsync(command, call.Cost, call) : ProposeExpensiveAsync(command, call);
@@ -306,7 +355,7 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     /// the limits, so rejecting the command here only saves its log entry.
     /// </summary>
     ValueTask<RpcResult> RunExpensiveAsync(CommandCost cost, RpcCall call, Func<ValueTask<RpcResult>> run) =>
-        cost.Check(memory.Budget, maxDeletedKeys) is not StoreError.None and var excess
+        cost.Check(memory.Budget, MaxDeletedKeys) is not StoreError.None and var excess
             ? new(excess)
             : call.WithMemoryAsync(memory, cost.ResponseCost, run);
 

@@ -15,9 +15,11 @@ namespace Store.Api.Kv;
 /// </summary>
 readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftStatus raft, bool more, long count)
 {
-    // The field numbers and wire types of RangeResponse and ResponseHeader.
+    /// <summary>The field number and wire type of the rows in a RangeResponse.</summary>
+    public const byte RowTag = 2 << 3 | 2;
+
+    // The other field numbers and wire types of RangeResponse and ResponseHeader.
     const byte HeaderTag = 1 << 3 | 2,
-        RowTag = 2 << 3 | 2,
         MoreTag = 3 << 3,
         CountTag = 4 << 3;
     const byte ClusterTag = 1 << 3,
@@ -69,17 +71,22 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
     {
         for (var next = 0; next < rows.Count; )
         {
-            next = WriteBatch(writer, rows, keyspace, next);
+            next = WriteBatch(writer, rows, keyspace, next, RowTag);
             if (writer.UnflushedBytes >= chunkBytes && !await timeout.FlushAsync(writer))
                 return false;
         }
         return true;
     }
 
-    public static void WriteRows(PipeWriter writer, IReadOnlyList<ReadOnlyMemory<byte>> rows, Keyspace keyspace)
+    public static void WriteRows(
+        PipeWriter writer,
+        IReadOnlyList<ReadOnlyMemory<byte>> rows,
+        Keyspace keyspace,
+        byte tag
+    )
     {
         for (var next = 0; next < rows.Count; )
-            next = WriteBatch(writer, rows, keyspace, next);
+            next = WriteBatch(writer, rows, keyspace, next, tag);
     }
 
     public void WriteHeader(PipeWriter writer)
@@ -107,7 +114,13 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
     /// Writes one or more rows into a single span, because requesting a span costs more than copying a row.
     /// </summary>
     /// <returns>The index of the first unwritten row.</returns>
-    static int WriteBatch(PipeWriter writer, IReadOnlyList<ReadOnlyMemory<byte>> rows, Keyspace keyspace, int next)
+    static int WriteBatch(
+        PipeWriter writer,
+        IReadOnlyList<ReadOnlyMemory<byte>> rows,
+        Keyspace keyspace,
+        int next,
+        byte tag
+    )
     {
         var growth = keyspace.IsIdentity ? 0 : MaxRowGrowthBytes;
         var end = next;
@@ -125,7 +138,7 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
         {
             var row = rows[next].Span;
             var length = keyspace.ClientSize(row);
-            span[written++] = RowTag;
+            span[written++] = tag;
             written += Varint.Write(span[written..], (ulong)length);
             keyspace.WriteForClient(row, span[written..]);
             written += length;

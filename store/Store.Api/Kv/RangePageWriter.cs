@@ -11,7 +11,7 @@ namespace Store.Api.Kv;
 /// Sends a range one page at a time. While it waits for the client, a range in key order holds only the buffer of that
 /// page, which is charged to its connection. It therefore delays no other response.
 /// </summary>
-sealed class RangePageWriter(RpcCall call, FairLimiter memory, RangeRequest request) : IDisposable
+sealed class RangePageWriter(RpcCall call, FlowController flow) : IDisposable
 {
     /// <summary>A little less than one span of the encoder, so that most pages use one pooled buffer.</summary>
     const int PageBytes = 56 << 10;
@@ -25,31 +25,43 @@ sealed class RangePageWriter(RpcCall call, FairLimiter memory, RangeRequest requ
     /// </summary>
     const int SpareScale = 8;
 
-    /// <summary>The memory for each row of a sorted or filtered range, and for its pages.</summary>
-    const long ListedRowBytes = 64,
-        ListedPageBytes = 1 << 20;
+    /// <summary>The part of a reservation that is for the pages.</summary>
+    const long ReservedPageBytes = 1 << 20;
 
-    FairLimiter.Permit? rowList;
+    readonly FairLimiter memory = flow.Bytes.Responses;
+    FairLimiter.Permit? reservation;
+
+    /// <summary>Reserves memory for the ranges that must be sorted before their first row is sent.</summary>
+    public ValueTask ReserveAsync(StateView view, params IEnumerable<RangeRequest> ranges) =>
+        ReserveAsync(
+            ranges
+                .Where(range => !RequestValidation.IsInKeyOrder(range))
+                .Sum(range => RangeRows.MaxSortBytesOf(view.CountKeysInRange(range)))
+        );
 
     /// <summary>
-    /// Reserves memory if all rows must be listed before the first one is sent. The reservation includes the pages,
+    /// Reserves memory that the response holds until it is sent, if there is any. The reservation includes the pages,
     /// because calls could deadlock if they waited for more memory while holding some.
     /// </summary>
-    public async ValueTask ReserveAsync(StateView view)
+    public async ValueTask ReserveAsync(long bytes)
     {
-        if (RequestValidation.IsInKeyOrder(request))
-            return;
-        var rows = Math.Min(view.CountKeysInRange(request), request.Limit > 0 ? request.Limit : long.MaxValue);
-        rowList = await call.AcquireAsync(memory, ListedPageBytes + ListedRowBytes * rows);
+        if (bytes > 0)
+            reservation = await call.AcquireAsync(memory, ReservedPageBytes + bytes);
     }
 
+    /// <param name="tag">The field number and wire type of the rows.</param>
     /// <returns><c>false</c> if the client has disconnected.</returns>
-    public async ValueTask<bool> WriteAsync(RangeRows rows, PipeWriter writer, SendTimeout timeout)
+    public async ValueTask<bool> WriteAsync(
+        RangeRows rows,
+        PipeWriter writer,
+        SendTimeout timeout,
+        byte tag = RangeEncoder.RowTag
+    )
     {
-        for (var scale = 1; rows.Next(scale * PageBytes) is { } page; scale = NextScale())
+        for (var scale = 1; await NextAsync(rows, scale * PageBytes) is { } page; scale = NextScale())
         {
             using var permit =
-                page.Bytes > scale * MaxSmallPageBytes && rowList is null
+                page.Bytes > scale * MaxSmallPageBytes && reservation is null
                     ? await memory.For(call.Http).AcquireAsync(call.Aborted, 2 * page.Bytes)
                     : default;
             if (
@@ -57,14 +69,20 @@ sealed class RangePageWriter(RpcCall call, FairLimiter memory, RangeRequest requ
                 && !await buffers.WaitForCapacityAsync(timeout.Time, call.Aborted)
             )
                 throw new SendTimeoutException("the client did not read its other responses");
-            RangeEncoder.WriteRows(writer, page.Load(), call.Keyspace);
+            RangeEncoder.WriteRows(writer, page.Load(), call.Keyspace, tag);
             if (!await timeout.FlushAsync(writer, call.Stream?.Ended ?? default))
                 return false;
         }
         return true;
     }
 
-    int NextScale() => call.Connection?.Memory.HasSpare == true && rowList is null ? SpareScale : 1;
+    async ValueTask<RowPage?> NextAsync(RangeRows rows, long maxBytes)
+    {
+        using var permit = rows.IsScan ? await call.AcquireAsync(flow.Scheduler.Scans) : default;
+        return rows.Next(maxBytes);
+    }
 
-    public void Dispose() => rowList?.Dispose();
+    int NextScale() => call.Connection?.Memory.HasSpare == true && reservation is null ? SpareScale : 1;
+
+    public void Dispose() => reservation?.Dispose();
 }

@@ -30,8 +30,8 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
             throw StatusMapping.ToException(error);
         if (!request.Serializable)
             node.CheckServes(call).ThrowIfFailed();
-        using var pages = new RangePageWriter(call, flow.Bytes.Responses, request);
-        await pages.ReserveAsync(node.View);
+        using var pages = new RangePageWriter(call, flow);
+        await pages.ReserveAsync(node.View, request);
         using var view = await flow.PinnedViews.PinAsync(node, call.Http, request);
         call.Stream!.ThrowIfRevoked();
         var budget = flow.Bytes.Responses.Budget;
@@ -63,11 +63,15 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
         && node.View.CompactionPoints.HighestIn(request.Key.Span, request.RangeEnd.Span) <= pinned.Value;
 
     /// <summary>
-    /// At an old revision, a chunk can skip any number of newer keys, and loads values to measure them.
+    /// At an old revision, a chunk can skip any number of newer keys, and loads values to measure them. A sorted chunk
+    /// must be merged.
     /// </summary>
     async ValueTask<RangeChunk?> NextAsync(RangeChunks chunks, RangeRequest request, RpcCall call)
     {
-        using var permit = request.Revision > 0 ? await call.AcquireAsync(flow.Scheduler.Scans) : default;
+        using var permit =
+            request.Revision > 0 || RequestValidation.RequiresFullScan(request)
+                ? await call.AcquireAsync(flow.Scheduler.Scans)
+                : default;
         return chunks.Next();
     }
 

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Grpc.Core;
 using Store.Node.Loop;
 using Store.Raft.Hosting;
 using Store.Rpc.Calls;
@@ -48,6 +49,12 @@ sealed class WatchOutput(
     long lastEventBytes;
 
     public GrpcMetrics? Metrics { get; init; }
+
+    /// <summary>The limiter for measuring the events of a large revision, which reads them from disk.</summary>
+    public ClientLimiter ScanLimiter { get; init; }
+
+    /// <summary>The size limit of a response with the events of a large revision, in bytes.</summary>
+    public long MaxResponseBytes { get; init; } = int.MaxValue;
 
     public Keyspace Keyspace
     {
@@ -113,6 +120,11 @@ sealed class WatchOutput(
                 Metrics?.Sent();
                 frames.WriteNotice(responses[i], raft);
             }
+            else if (responses[i].Events is LazyList<WatchEvent>)
+            {
+                if (!await WriteLargeRevisionAsync(responses[i], raft, cancellationToken))
+                    return false;
+            }
             else if (responses[i].MayFragment && !await WriteFragmentsAsync(responses[i], raft, cancellationToken))
                 return false;
             else if (
@@ -158,11 +170,75 @@ sealed class WatchOutput(
 
     async ValueTask<bool> WriteFragmentsAsync(WatchReply response, RaftStatus raft, CancellationToken cancellationToken)
     {
-        long[] sizes = [.. response.Events!.Select(change => frames.EventFieldBytes(change, response.WithPrevious))];
+        var sizes = response.Events!.Select(change => (long)frames.EventFieldBytes(change, response.WithPrevious));
         var envelopeBytes = frames.EnvelopeBytes(response.WatchId, response.Revision, raft);
         foreach (var fragment in WatchFragments.Split(envelopeBytes, sizes, fragmentBytes))
         {
             if (!await WriteEventsAsync(response, fragment, raft, cancellationToken))
+                return false;
+        }
+        return true;
+    }
+
+    /// <summary>
+    /// Reads the events twice, because each message starts with its size: one reader measures a message, and the other
+    /// then writes it. The caller holds a memory permit for the pages of both.
+    /// </summary>
+    async ValueTask<bool> WriteLargeRevisionAsync(
+        WatchReply response,
+        RaftStatus raft,
+        CancellationToken cancellationToken
+    )
+    {
+        var envelopeBytes = frames.EnvelopeBytes(response.WatchId, response.Revision, raft);
+        var sizes = response.Events!.Select(change =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return (long)frames.EventFieldBytes(change, response.WithPrevious);
+        });
+        var limit = response.MayFragment ? fragmentBytes : MaxResponseBytes;
+        using var fragments = WatchFragments.Split(envelopeBytes, sizes, limit).GetEnumerator();
+        using var events = response.Events!.GetEnumerator();
+        do
+        {
+            if (!await FlushAsync(cancellationToken))
+                return false;
+            using (await ScanLimiter.AcquireAsync(cancellationToken))
+                fragments.MoveNext();
+            if (fragments.Current.More && !response.MayFragment)
+                throw StatusMapping.ToException(
+                    StatusCode.ResourceExhausted,
+                    $"the events of one revision exceed {MaxResponseBytes >> 20} MiB; create the watch with 'fragment'"
+                );
+            if (!await WriteMeasuredAsync(response, fragments.Current, events, raft, cancellationToken))
+                return false;
+        } while (fragments.Current.More);
+        return true;
+    }
+
+    async ValueTask<bool> WriteMeasuredAsync(
+        WatchReply response,
+        WatchFragment fragment,
+        IEnumerator<WatchEvent> events,
+        RaftStatus raft,
+        CancellationToken cancellationToken
+    )
+    {
+        Metrics?.Sent();
+        WatchMetrics.Events.Add(fragment.Count);
+        frames.WriteEventsStart(response.WatchId, response.Revision, raft, fragment.More, fragment.Bytes);
+        var remainingBytes = fragment.Bytes;
+        for (var remaining = fragment.Count - 1; remaining >= 0; remaining--)
+        {
+            if (!events.MoveNext())
+                throw new EventsLostException();
+            remainingBytes -= frames.EventFieldBytes(events.Current, response.WithPrevious);
+            if (remainingBytes < 0 || (remaining == 0 && remainingBytes > 0))
+                throw new EventsLostException();
+            if (response.WithPrevious && !events.Current.Stored.IsCreate)
+                KvMetrics.Ranges.Add();
+            frames.WriteEvent(events.Current, response.WithPrevious);
+            if (IsFlushDue && !await FlushAsync(cancellationToken))
                 return false;
         }
         return true;

@@ -53,7 +53,7 @@ public sealed class WatchService(
         {
             await session.RunAsync(call.Aborted);
         }
-        catch (SendTimeoutException)
+        catch (Exception e) when (e is SendTimeoutException or EventsLostException)
         {
             // Aborting is safe because etcd clients open a new stream and resume from their last revision.
             http.Abort();
@@ -89,6 +89,9 @@ public sealed class WatchService(
         )
         {
             Metrics = call.Method.Metrics,
+            ScanLimiter = flow.Scheduler.Scans.For(call.Http),
+            // The JSON gateway holds each response in memory.
+            MaxResponseBytes = call.IsViaGateway ? flow.Bytes.Responses.Budget : int.MaxValue,
         };
 
     /// <summary>

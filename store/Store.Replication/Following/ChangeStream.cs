@@ -201,7 +201,8 @@ sealed class ChangeStream(
             await WriteAsync(batch, ProgressOf(pulled));
         if (request.WithMetadata)
             metadataDueMs = started.MonotonicMs + Math.Max(MetadataIntervalMs, batch.Leases.Count / LeasesPerMs);
-        request.AfterRevision = batch.Revision;
+        request.AfterRevision = pulled.Resume is null ? batch.Revision : request.AfterRevision;
+        request.Resume = pulled.Resume;
         request.AuthVersion = pulled.AuthVersion;
         request.LeaseDigest = pulled.LeaseDigest;
         return pulled;

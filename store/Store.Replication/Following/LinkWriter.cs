@@ -4,6 +4,7 @@ using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Keyspaces;
 using Store.State.Links;
+using Store.State.Mvcc;
 
 namespace Store.Replication.Following;
 
@@ -16,6 +17,9 @@ sealed class LinkWriter(IChangeTarget target, LinkState opened, CancellationToke
     const uint PurgeBatchSize = 200;
 
     ulong sequence = opened.Sequence;
+
+    /// <summary>The keys of the parts that have been written of the latest large revision.</summary>
+    KeySpan? partKeys;
 
     /// <summary>The current state of the link, including requests that users have made during the session.</summary>
     public LinkState Current =>
@@ -46,9 +50,9 @@ sealed class LinkWriter(IChangeTarget target, LinkState opened, CancellationToke
     public async Task WriteAsync(ChangeBatch batch, LinkProgress progress)
     {
         List<LinkStep> steps =
-            opened.Tenant == 0
-                ? [.. BatchSplitter.SplitForStandby(batch, target.MaxBatchBytes, target.SliceKeys)]
-                : [.. BatchSplitter.SplitForTenant(batch, target.MaxBatchBytes)];
+            opened.Tenant != 0 ? [.. BatchSplitter.SplitForTenant(batch, target.MaxBatchBytes)]
+            : batch.Part is null ? [.. BatchSplitter.SplitForStandby(batch, target.MaxBatchBytes, target.SliceKeys)]
+            : [.. BatchSplitter.SplitPart(batch, target.MaxBatchBytes, target.SliceKeys, ref partKeys)];
         steps[^1].Progress = progress;
         foreach (var step in steps)
             await StepAsync(step);

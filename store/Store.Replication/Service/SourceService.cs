@@ -78,7 +78,7 @@ public sealed class SourceService(
         using var pinned = await PinAsync(call, request.Identity);
         var reader = ChangeReader.Open(pinned, request.Identity)
             ?? throw StatusMapping.ToException(StoreError.SourceChanged);
-        using var batches = (await Task.Run(reader.Copy, call.Aborted)).GetEnumerator();
+        using var batches = (await Task.Run(() => reader.Copy(), call.Aborted)).GetEnumerator();
         while (await Task.Run(batches.MoveNext, call.Aborted))
         {
             call.Stream!.ThrowIfRevoked();

@@ -57,15 +57,34 @@ sealed class AppliedState
         var standby = new ClusterReplicator(Store, Keys, Auth, Usage, Leases, leases, Compactions, skipper);
         var receiver = new TenantReplicator(Store, Keys, Leases, leases, definitions, Quota, skipper);
         var slicedRevision = new SlicedRevision(Store, Links, standby);
+        var staged = new StagedRevision(engine, Store, Links, standby);
         var restores = new KeyUndoRunner(Store, Auth, Quota, TenantQuota, Operations);
-        Slices = new SliceRunner(batch, Store, Leases, Keys, restores, slicedRevision.Continue, responseLimit);
+        Slices = new SliceRunner(
+            batch,
+            Store,
+            Leases,
+            Keys,
+            restores,
+            sliced => sliced.HasParts ? staged.Continue(sliced) : slicedRevision.Continue(sliced),
+            responseLimit
+        );
 
         ReplicatedLeases = leases;
         var failover = new FailoverRunner(Store, Auth, Tenants, TenantOperations, skipper);
         Epochs = new EpochRunner(Store, Auth, Links, leases, failover);
         Sites = new SiteRunner(Store, Auth, Links, Epochs, failover);
         Copies = new CopyRunner(engine, batch, Cluster, Links, Epochs);
-        var batches = new LinkBatchRunner(Store, Cluster, Links, standby, receiver, slicedRevision, Slices, Copies);
+        var batches = new LinkBatchRunner(
+            Store,
+            Cluster,
+            Links,
+            standby,
+            receiver,
+            slicedRevision,
+            staged,
+            Slices,
+            Copies
+        );
         Fences = new FenceRunner(Store, Auth, Links, leases);
         LinkSteps = new LinkStepRunner(Auth, Usage, Links, TenantOperations, leases, batches, Copies, Epochs);
         LinkRequests = new LinkRequestRunner(

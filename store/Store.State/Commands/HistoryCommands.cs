@@ -60,7 +60,7 @@ static class HistoryCommands
                 Prepare = (command, settings) =>
                 {
                     command.SliceKeys = settings.SliceKeys;
-                    command.MaxResponseBytes = settings.MaxResponseBytes;
+                    command.MaxResponseBytes = settings.LimitsRevisions ? settings.MaxResponseBytes : 0;
                 },
                 Growth = AddsEntries,
                 IsLeaderOnly = false,

@@ -109,7 +109,7 @@ static class KeyCommands
     {
         command.SliceKeys = deletesRange ? settings.SliceKeys : 0;
         command.MaxResponseBytes = settings.MaxResponseBytes;
-        command.MaxDeletedKeys = settings.MaxDeletedKeys;
+        command.MaxDeletedKeys = settings.LimitsRevisions ? settings.MaxDeletedKeys : 0;
     }
 
     static CommandCost CostOf(AppliedState state, Command command, IMessage request)

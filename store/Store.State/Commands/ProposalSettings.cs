@@ -1,3 +1,4 @@
+using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.State.Leases;
 
@@ -14,4 +15,13 @@ readonly record struct ProposalSettings(
     long MinLeaseTtlSeconds,
     LeaseId NewLeaseId,
     Func<Command, bool> RetainsHistory
-);
+)
+{
+    public uint FeatureLevel { get; init; }
+
+    /// <summary>
+    /// Whether the size of a revision is limited. Version 0.1.0 holds a whole revision in memory for each watch stream
+    /// and standby.
+    /// </summary>
+    public bool LimitsRevisions => FeatureLevel < FeatureLevels.LargeState;
+}

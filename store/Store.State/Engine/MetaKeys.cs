@@ -63,7 +63,8 @@ public static class MetaKeys
         LinkPositionKind = 32,
         FragmentKind = 33,
         SliceTicketKind = 34,
-        StagedBatchKind = 35;
+        StagedBatchKind = 35,
+        RevisionPartKind = 36;
 
     public static readonly byte[] Leases = [LeaseKind];
     public static readonly byte[] Members = [MemberKind];
@@ -78,6 +79,7 @@ public static class MetaKeys
     public static readonly byte[] Links = [LinkKind];
     public static readonly byte[] Fragments = [FragmentKind];
     public static readonly byte[] StagedBatches = [StagedBatchKind];
+    public static readonly byte[] RevisionParts = [RevisionPartKind];
     public static readonly byte[] SliceTickets = [SliceTicketKind];
 
     /// <summary>The key prefix of revision timestamps. See <see cref="RevisionTimeReader"/>.</summary>
@@ -94,6 +96,7 @@ public static class MetaKeys
         RevisionTimes,
         Usages,
         RemovedTenants,
+        RevisionParts,
     ];
 
     /// <summary>Returns the key of a lease. Lease IDs sort as unsigned numbers.</summary>
@@ -120,6 +123,8 @@ public static class MetaKeys
     public static byte[] SliceTicket(ulong id) => CreateKey(SliceTicketKind, id);
 
     public static byte[] StagedBatch(uint index) => CreateKey(StagedBatchKind, index);
+
+    public static byte[] RevisionPart(int firstSub) => CreateKey(RevisionPartKind, (ulong)firstSub);
 
     public static byte[] LinkPosition(uint tenant) => CreateKey(LinkPositionKind, tenant);
 

@@ -50,7 +50,10 @@ public sealed class KeyUndoPlan
     /// <summary>The number of quota bytes that the restore needs.</summary>
     public long Cost { get; private set; }
 
-    /// <summary>The memory that a watch stream needs for the events of the restore, in bytes.</summary>
+    /// <summary>The index memory of the keys that the restore creates, in bytes.</summary>
+    internal long ResidentBytes { get; private set; }
+
+    /// <summary>The memory that the events of the restore need if they are all held at once, in bytes.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>
@@ -138,6 +141,8 @@ public sealed class KeyUndoPlan
             var fields = Row.Fields(oldRow.Span);
             Cost += SpaceUsage.CostOf(fields.Key.Length, fields.Value.Length);
         }
+        if (kind == ChangeKind.Created)
+            ResidentBytes += ResidentCost.ForLiveKey(key.Entry.KeyBytes, lease: 0);
         KeyUndoRules.Count(Totals, kind);
         return new(key, kind);
     }

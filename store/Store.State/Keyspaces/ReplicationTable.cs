@@ -71,8 +71,21 @@ sealed class ReplicationTable(AppliedBatch batch)
             batch.Writes.DeleteRange(Table.Meta, MetaKeys.StagedBatches, MetaKeys.EndOf(MetaKeys.StagedBatches));
     }
 
+    /// <summary>Stores a part of a standby's large revision. The first part replaces an unfinished revision.</summary>
+    public void AddRevisionPart(ChangeBatch part, int firstSub)
+    {
+        if (part.Part.IsFirst)
+            RemoveRevisionParts();
+        batch.Put(Table.Meta, MetaKeys.RevisionPart(firstSub), part.ToByteArray());
+    }
+
+    public void RemoveRevisionParts() =>
+        batch.Writes.DeleteRange(Table.Meta, MetaKeys.RevisionParts, MetaKeys.EndOf(MetaKeys.RevisionParts));
+
     public void Remove(uint tenant)
     {
+        if (tenant == 0)
+            RemoveRevisionParts();
         RemoveFragments(tenant);
         batch.Delete(Table.Meta, MetaKeys.Link(tenant));
         batch.Delete(Table.Meta, MetaKeys.LinkPosition(tenant));

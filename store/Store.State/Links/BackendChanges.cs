@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Store.Protocol.Replication;
 using Store.State.EtcdFormat;
 using Store.State.Mvcc;
@@ -16,26 +17,55 @@ public static class BackendChanges
     /// <param name="read">Returns the pairs of a bucket in order, or nothing if the bucket does not exist.</param>
     /// <param name="auth">The users, roles and tenants for the first batch, if they are replicated.</param>
     /// <param name="foundBump">Receives the ID of each empty row with which etcdutl has bumped the revision.</param>
+    /// <param name="partBytes">The size at which a revision is divided into parts.</param>
     public static IEnumerable<ChangeBatch> Read(
         Func<string, IEnumerable<BackendPair>> read,
         AuthState? auth,
-        Action<RowId>? foundBump = null
+        Action<RowId>? foundBump = null,
+        int partBytes = int.MaxValue
     )
     {
         var leases = read(BackendKeys.Lease).Select(pair => ChangeReader.Of(BackendRows.Lease(pair))).ToList();
         yield return new() { Auth = auth, Leases = { leases } };
         var changes = new ChangeCodec();
         var latest = Revision.Initial.Value;
+        var revisionStart = 0;
+        var isDivided = false;
         foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
         {
-            if (id.Main.Value > latest && changes.Bytes >= BatchBytes)
-                yield return new() { Changes = changes.Take() };
+            if (id.Main.Value > latest)
+            {
+                if (isDivided || changes.Bytes >= BatchBytes)
+                    yield return new() { Changes = changes.Take(), Part = isDivided ? new() { IsLast = true } : null };
+                revisionStart = changes.Bytes;
+                isDivided = false;
+            }
+            else if (changes.Bytes - revisionStart >= partBytes && !value.IsEmpty)
+            {
+                var taken = changes.Take().Memory;
+                if (revisionStart > 0)
+                    yield return new() { Changes = UnsafeByteOperations.UnsafeWrap(taken[..revisionStart]) };
+                var part = UnsafeByteOperations.UnsafeWrap(taken[revisionStart..]);
+                yield return new()
+                {
+                    Changes = part,
+                    Part = new() { IsFirst = !isDivided },
+                };
+                revisionStart = 0;
+                isDivided = true;
+            }
             latest = Math.Max(latest, id.Main.Value);
             if (value.IsEmpty)
                 foundBump?.Invoke(id);
             else
                 changes.Add(new(id, tombstone, value));
         }
+        if (isDivided)
+            yield return new()
+            {
+                Changes = changes.Take(),
+                Part = new() { IsLast = true },
+            };
         var compacted = BackendRows.Meta(read(BackendKeys.Meta)).Compacted;
         RevisionSegment[] points = [new() { Revision = compacted }];
         yield return new()

@@ -1,6 +1,8 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
+using Store.State.EtcdFormat;
+using Store.State.Mvcc;
 
 namespace Store.State.Links;
 
@@ -28,6 +30,28 @@ public static class BatchSplitter
         if (parts is [.., var last] && last.Changes > maxChanges)
             parts.Add(default);
         return Steps(batch, parts, maxBytes);
+    }
+
+    /// <summary>
+    /// Returns the steps of a standby for a batch that is a part of a revision. Each step with changes is a smaller
+    /// part, which becomes one slice.
+    /// </summary>
+    /// <param name="keys">The span of the revision's earlier parts, which is extended by this part.</param>
+    /// <exception cref="BackendFormatException">The changes are malformed.</exception>
+    public static IEnumerable<LinkStep> SplitPart(ChangeBatch batch, int maxBytes, uint sliceKeys, ref KeySpan? keys)
+    {
+        if (DecodedBatch.TryRead(batch) is not { Changes.Count: > 0 } decoded)
+            throw new BackendFormatException("a part of a revision is malformed");
+        var span = batch.Part.IsFirst || keys is null ? decoded.Keys() : KeySpan.Enclosing(keys.Value, decoded.Keys());
+        keys = span;
+        var parts = Join(decoded.Changes.Select(Part.Of), maxBytes / 2, sliceKeys == 0 ? int.MaxValue : sliceKeys)
+            .ToList();
+        var marks = parts.ConvertAll(_ => new RevisionPart());
+        marks[0].IsFirst = batch.Part.IsFirst;
+        if (batch.Part.IsLast)
+            (marks[^1].IsLast, marks[^1].Key, marks[^1].RangeEnd) = (true, span.From, span.RangeEnd);
+        // What follows the changes must wait until the slices have finished.
+        return Steps(batch, [.. parts, default], maxBytes, marks);
     }
 
     /// <summary>Returns the steps of a tenant that is moving, in order. Each becomes one revision.</summary>
@@ -73,13 +97,19 @@ public static class BatchSplitter
     }
 
     /// <summary>The first step carries the users and leases that the changes need, and the last one the rest.</summary>
-    static IEnumerable<LinkStep> Steps(ChangeBatch batch, List<Part> parts, int maxBytes)
+    static IEnumerable<LinkStep> Steps(
+        ChangeBatch batch,
+        List<Part> parts,
+        int maxBytes,
+        List<RevisionPart>? marks = null
+    )
     {
         var start = 0;
         for (var i = 0; i < parts.Count; i++)
         {
             var step = i == parts.Count - 1 ? new ChangeBatch(batch) { Auth = null } : new ChangeBatch();
             step.Changes = UnsafeByteOperations.UnsafeWrap(batch.Changes.Memory.Slice(start, parts[i].Bytes));
+            step.Part = marks?.ElementAtOrDefault(i);
             start += parts[i].Bytes;
             if (i == 0)
             {

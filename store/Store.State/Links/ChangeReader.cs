@@ -1,3 +1,5 @@
+using Google.Protobuf;
+using Store.Protocol;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.State.EtcdFormat;
@@ -87,10 +89,14 @@ public sealed class ChangeReader
     }
 
     /// <summary>Returns the content lazily, so the view must stay pinned during enumeration.</summary>
-    public IEnumerable<ChangeBatch> Copy()
+    public IEnumerable<ChangeBatch> Copy(int maxBytes = DefaultPullBytes)
     {
         var buckets = tenant is null ? EtcdBackend.Buckets(pinned) : TenantBackend.Buckets(pinned, tenant);
-        return BackendChanges.Read(name => buckets.FirstOrDefault(each => each.Name == name)?.Pairs ?? [], Auth());
+        return BackendChanges.Read(
+            name => buckets.FirstOrDefault(each => each.Name == name)?.Pairs ?? [],
+            Auth(),
+            partBytes: PartBytesOf(maxBytes)
+        );
     }
 
     /// <summary>Can return <c>Compacted</c> or <c>FutureRevision</c>.</summary>
@@ -100,7 +106,10 @@ public sealed class ChangeReader
         response = new() { SourceRevision = View.Revision.Value, SourceRole = View.Replication.Role };
         if (Check(request.AfterRevision) is not StoreError.None and var error)
             return error;
-        var batch = response.Batch = ReadChanges(request.AfterRevision, maxBytes, out var usesLeases);
+        if (request.Resume is { } resume && !IsPending(resume, request.AfterRevision))
+            return StoreError.FutureRevision;
+        (response.Batch, response.Resume) = ReadChanges(request, maxBytes, out var usesLeases);
+        var batch = response.Batch;
         var isCurrent = batch.Revision == View.Revision.Value;
         // A lease that comes and goes between two lists leaves the digest as it was, but must be removed at the target.
         response.LeaseDigest = usesLeases ? 0 : request.LeaseDigest;
@@ -120,7 +129,10 @@ public sealed class ChangeReader
             batch.CompactionPoints.Add(View.CompactionPoints.ToMessage());
             batch.HistoryFloors.Add(View.HistoryFloors.ToMessage());
         }
-        response.RevisionTimeMs = pinned.RevisionTimes.TimeOf(new(batch.Revision), nowMs) ?? nowMs;
+        response.RevisionTimeMs = pinned.RevisionTimes.TimeOf(
+            new(Math.Max(batch.Revision, request.AfterRevision)),
+            nowMs
+        ) ?? nowMs;
         response.StalenessMs = isCurrent ? 0 : Math.Max(0, nowMs - response.RevisionTimeMs);
         return StoreError.None;
     }
@@ -152,21 +164,46 @@ public sealed class ChangeReader
 
     AuthState Auth() => tenant is null ? AuthStates.Of(View.Auth) : AuthStates.Of(View.Auth, tenant);
 
-    ChangeBatch ReadChanges(long after, int maxBytes, out bool usesLeases)
+    bool IsPending(ChangePosition position, long after) =>
+        position.Revision > after && position.Revision <= View.Revision.Value && position.Sub >= 0;
+
+    /// <summary>Returns the size of a revision above which it may be divided. Version 0.1.0 needs it whole.</summary>
+    int PartBytesOf(int maxBytes) =>
+        View.Cluster.FeatureLevel >= FeatureLevels.LargeState ? maxBytes / 4 : int.MaxValue;
+
+    /// <summary>
+    /// Reads whole revisions or a part of one. A large revision always starts a batch, so the revisions before it are
+    /// returned without it.
+    /// </summary>
+    /// <returns>The batch, and the position of the next part if there is one.</returns>
+    (ChangeBatch, ChangePosition?) ReadChanges(PullRequest request, int maxBytes, out bool usesLeases)
     {
+        var from = request.Resume is { } resume
+            ? new RowId(new(resume.Revision), resume.Sub)
+            : RowId.FirstOf(request.AfterRevision + 1);
         var changes = new ChangeCodec();
         var leases = new HashSet<long>(SeededHash.Comparer);
         var bytes = 0L;
-        var reached = View.Revision.Value;
-        var last = after;
-        foreach (var (id, row) in pinned.Rows(new(after)))
+        var last = request.Resume?.Revision ?? request.AfterRevision;
+        // The state of the batch before the revision of the last row.
+        var before = (Revision: request.AfterRevision, Bytes: 0L, ChangeBytes: 0);
+        RowId? unread = null;
+        foreach (var (id, row) in pinned.RowsFrom(from))
         {
-            if (bytes >= maxBytes && id.Main.Value > last)
+            var isNextRevision = id.Main.Value > last;
+            var isFull = bytes >= maxBytes;
+            if (
+                isNextRevision
+                    ? isFull || request.Resume is not null
+                    : isFull && bytes - before.Bytes >= PartBytesOf(maxBytes)
+            )
             {
-                reached = last;
+                unread = id;
                 break;
             }
-            bytes = bytes + row.Length;
+            if (isNextRevision)
+                before = (last, bytes, changes.Bytes);
+            bytes += row.Length;
             last = id.Main.Value;
             var fields = Row.Fields(row.Span);
             if (tenant is not null && !tenant.Keys.Contains(fields.Key))
@@ -176,12 +213,24 @@ public sealed class ChangeReader
                 leases.Add(fields.Lease);
         }
         usesLeases = leases.Count > 0;
-        return new()
+        var batch = new ChangeBatch
         {
             Changes = changes.Take(),
-            Revision = reached,
+            Revision = unread is null ? View.Revision.Value : last,
             Leases = { leases.Select(id => pinned.FindLease(new(id))).OfType<LeaseInfo>().Select(ForTarget) },
+            Part = request.Resume is null ? null : new() { IsLast = true },
         };
+        if (unread is not { } next || next.Main.Value > last)
+            return (batch, null);
+        if (before.Bytes > 0)
+        {
+            batch.Changes = UnsafeByteOperations.UnsafeWrap(batch.Changes.Memory[..before.ChangeBytes]);
+            batch.Revision = before.Revision;
+            return (batch, null);
+        }
+        batch.Revision = 0;
+        batch.Part = new() { IsFirst = request.Resume is null };
+        return (batch, new ChangePosition { Revision = last, Sub = next.Sub });
     }
 
     ReadOnlyMemory<byte> ForTarget(ReadOnlyMemory<byte> stored)

@@ -59,14 +59,14 @@ sealed class ClusterReplicator(
     /// Applies the users and leases of a batch whose changes are left to slices, and makes their revision the next one.
     /// Returns <c>InvalidBatch</c> without changing anything if the batch does not fit.
     /// </summary>
-    public StoreError PrepareRevision(ChangeBatch batch, Revision revision)
+    public StoreError PrepareRevision(ChangeBatch batch, Revision revision, bool isCopying)
     {
         var error =
             revision.Value > store.Revision
-                ? Apply(batch, changes: [], isCopying: false, retainsHistory: true)
+                ? Apply(batch, changes: [], isCopying, retainsHistory: true)
                 : StoreError.InvalidBatch;
         if (error == StoreError.None)
-            skipper.SkipTo(revision.Value - 1);
+            Skip(revision.Value - 1, isCopying);
         return error;
     }
 

@@ -42,9 +42,12 @@ sealed record DecodedBatch(ChangeBatch Batch, List<ReplicatedChange> Changes)
     /// </summary>
     /// <param name="sliceKeys">The number of changes per slice, or zero for no slices.</param>
     public bool IsOneRevisionAbove(uint sliceKeys) =>
-        sliceKeys > 0
-        && Changes.Count > sliceKeys
-        && Changes[^1].Id == new RowId(Changes[0].Id.Main, Changes.Count - 1)
+        sliceKeys > 0 && Changes.Count > sliceKeys && Changes[^1].Id.Sub == Changes.Count - 1 && IsWithinOneRevision;
+
+    /// <summary>Whether the batch has changes of exactly one revision, and nothing that must follow them.</summary>
+    public bool IsWithinOneRevision =>
+        Changes.Count > 0
+        && Changes[^1].Id.Main == Changes[0].Id.Main
         && Batch is { Revision: 0, HasAllLeases: false, CompactionPoints.Count: 0, HistoryFloors.Count: 0 };
 
     /// <summary>Returns the smallest span that contains all changed keys. The batch must have a change.</summary>

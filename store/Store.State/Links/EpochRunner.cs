@@ -176,6 +176,7 @@ sealed class EpochRunner(
         epoch.InitialRevision = store.Revision;
         SetEpochs([.. View.Epochs, epoch]);
         table.RemoveFragments(tenant: 0);
+        table.RemoveRevisionParts();
         table.RemoveStagedBatches();
         table.Interrupt(
             link with

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Raft;
@@ -17,6 +18,7 @@ sealed class LinkBatchRunner(
     ClusterReplicator standby,
     TenantReplicator receiver,
     SlicedRevision slicedRevision,
+    StagedRevision stagedRevision,
     SliceRunner slices,
     CopyRunner copies
 )
@@ -40,7 +42,7 @@ sealed class LinkBatchRunner(
     {
         var error = Receive(link, tenant, DecodedBatch.TryRead(batch), command, index);
         // The slices read the batch from the fragments after a restart.
-        if (slices.IsRunning)
+        if (slices.IsRunning && batch.Part is null)
             table.TryAddFragment(link.Tenant, new BatchFragment { Data = batch.ToByteString() });
         return error;
     }
@@ -63,6 +65,7 @@ sealed class LinkBatchRunner(
         var isFollowingStandby = tenant is null && !isCopying;
         var error =
             tenant is not null ? receiver.Apply(batch, changes, link, tenant, command.QuotaBytes)
+            : batch.Part is not null ? AddPart(decoded, isCopying, command)
             : isFollowingStandby && decoded.IsOneRevisionAbove(command.SliceKeys) ? StartSlices(decoded, command)
             : standby.Apply(batch, changes, isCopying, command.RetainHistory);
         var revision = isFollowingStandby ? store.Reader.Current : batch.Revision;
@@ -80,11 +83,26 @@ sealed class LinkBatchRunner(
     StoreError StartSlices(DecodedBatch decoded, Command command)
     {
         var (batch, changes) = decoded;
-        var error = standby.PrepareRevision(batch, changes[0].Id.Main);
+        var error = standby.PrepareRevision(batch, changes[0].Id.Main, isCopying: false);
         if (error != StoreError.None)
             return error;
         slicedRevision.Begin(changes);
-        slices.StartReplicated(command, decoded.Keys(), changes.Count);
+        slices.StartReplicated(command, decoded.Keys(), changes.Count, hasParts: false);
         return StoreError.None;
+    }
+
+    StoreError AddPart(DecodedBatch decoded, bool isCopying, Command command)
+    {
+        if (cluster.View.FeatureLevel < FeatureLevels.LargeState)
+            return StoreError.InvalidBatch;
+        var error = stagedRevision.Add(decoded, isCopying);
+        if (error == StoreError.None && decoded.Batch.Part is { IsLast: true } last)
+            slices.StartReplicated(
+                command,
+                KeySpan.Of(last.Key, last.RangeEnd),
+                decoded.Changes[^1].Id.Sub + 1,
+                hasParts: true
+            );
+        return error;
     }
 }

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Store.Protocol.Etcdserverpb;
 
 namespace Store.State.Mvcc;
@@ -19,60 +18,70 @@ abstract class RangePages
     public abstract FoundRow[] Next(long maxRows, long maxBytes, Func<FoundRow, int> sizeOf, out long bytes);
 
     /// <summary>Returns an independent copy of this position.</summary>
-    public RangePages Copy() => (RangePages)MemberwiseClone();
-
-    protected static FoundRow[] Take(
-        ReadOnlySpan<FoundRow> found,
-        long maxRows,
-        long maxBytes,
-        Func<FoundRow, int> sizeOf,
-        out long bytes
-    )
-    {
-        var count = 0;
-        for (bytes = 0; count < Math.Min(maxRows, found.Length) && bytes <= maxBytes; count++)
-            bytes += KeyValueCodec.FieldSize(sizeOf(found[count]));
-        return found[..count].ToArray();
-    }
+    public abstract RangePages Copy();
 }
 
-/// <summary>Pages through a range in key order, looking up the keys as each page is read.</summary>
+/// <summary>
+/// Pages through a range in ascending or descending key order, looking up and filtering the keys as each page is read.
+/// </summary>
 sealed class PagesByKey(RangeReader reader, RangeRequest request) : RangePages
 {
     readonly long revision = request.Revision <= 0 ? reader.Current : request.Revision;
+    readonly bool isDescending = RangeReader.IsKeyDescending(request);
     ReadOnlyMemory<byte> key = request.Key.Memory;
+    ReadOnlyMemory<byte> rangeEnd = request.RangeEnd.Memory;
     bool more = true;
 
     public override long RemainingCount => more ? IndexReader.Count(reader.Root, Rest, revision) : 0;
 
     public override bool More => more;
 
-    KeyRange Rest => new(key.Span, request.RangeEnd.Span);
+    KeyRange Rest => new(key.Span, rangeEnd.Span);
 
     public override FoundRow[] Next(long maxRows, long maxBytes, Func<FoundRow, int> sizeOf, out long bytes)
     {
-        var found = reader.Page(Rest, revision, (int)Math.Min(maxRows + 1, int.MaxValue));
-        var page = Take(CollectionsMarshal.AsSpan(found), maxRows, maxBytes, sizeOf, out bytes);
-        more = page.Length < found.Count;
-        if (more)
-            key = found[page.Length].Entry.Key;
-        return page;
+        var page = new Page(reader, request, revision, (maxRows, maxBytes), sizeOf);
+        IndexReader.Walk(reader.Root, Rest, revision, isDescending, ref page);
+        bytes = page.Bytes;
+        more = page.NextKey is not null;
+        if (page.NextKey is { } last && isDescending)
+            rangeEnd = (byte[])[.. last, 0];
+        else if (page.NextKey is { } first)
+            key = first;
+        return [.. page.Rows];
     }
-}
 
-/// <summary>Pages through a precomputed list of rows in list order.</summary>
-sealed class FoundPages(FoundRange found) : RangePages
-{
-    int next;
+    public override RangePages Copy() => (RangePages)MemberwiseClone();
 
-    public override long RemainingCount => found.Count - next;
-
-    public override bool More => next < found.Rows.Count || found.More;
-
-    public override FoundRow[] Next(long maxRows, long maxBytes, Func<FoundRow, int> sizeOf, out long bytes)
+    struct Page(
+        RangeReader reader,
+        RangeRequest request,
+        long revision,
+        (long Rows, long Bytes) max,
+        Func<FoundRow, int> sizeOf
+    ) : IEntryVisitor
     {
-        var page = Take(CollectionsMarshal.AsSpan(found.Rows)[next..], maxRows, maxBytes, sizeOf, out bytes);
-        next += page.Length;
-        return page;
+        readonly bool hasFilters = RangeReader.HasFilters(request);
+
+        public List<FoundRow> Rows { get; } = new((int)Math.Min(max.Rows, 512));
+
+        public long Bytes { get; private set; }
+
+        /// <summary>The key of the first row that does not fit, if there is one.</summary>
+        public byte[]? NextKey { get; private set; }
+
+        public bool Visit(in KeyEntry entry)
+        {
+            if (!entry.TryAt(revision, out var id) || (hasFilters && !reader.PassesFilters(request, entry, id)))
+                return true;
+            if (Rows.Count == max.Rows || Bytes > max.Bytes)
+            {
+                NextKey = entry.Key;
+                return false;
+            }
+            Rows.Add(entry.Found(id));
+            Bytes += KeyValueCodec.FieldSize(sizeOf(Rows[^1]));
+            return true;
+        }
     }
 }

@@ -58,7 +58,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, RevisionMap Com
     /// <see cref="StoreError.ResponseTooLarge"/> if the operation needs too much memory, or <c>Compacted</c> if a
     /// required row was deleted.
     /// </summary>
-    public StoreError Find(RangeRequest request, long maxCost, out FoundRange found)
+    StoreError Find(RangeRequest request, long maxCost, out FoundRange found)
     {
         var revision = request.Revision <= 0 ? Current : request.Revision;
         var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
@@ -178,6 +178,20 @@ readonly record struct RangeReader(IndexNode Root, long Current, RevisionMap Com
     public static bool HasFilters(RangeRequest request) =>
         (request.MinModRevision | request.MaxModRevision | request.MinCreateRevision | request.MaxCreateRevision) != 0;
 
+    public static bool PassesFilters(RangeRequest request, long mod, long create) =>
+        (request.MaxModRevision == 0 || mod <= request.MaxModRevision)
+        && (request.MinModRevision == 0 || mod >= request.MinModRevision)
+        && (request.MaxCreateRevision == 0 || create <= request.MaxCreateRevision)
+        && (request.MinCreateRevision == 0 || create >= request.MinCreateRevision);
+
+    /// <summary>Returns whether a row of a pinned view passes the filters. It is loaded only if necessary.</summary>
+    public bool PassesFilters(RangeRequest request, in KeyEntry entry, RowId id)
+    {
+        var needsRow = id != entry.Id && (request.MinCreateRevision | request.MaxCreateRevision) != 0;
+        var create = needsRow ? Row.Fields(LoadPinned(entry.Found(id)).Span).Create : entry.Change.Create;
+        return PassesFilters(request, id.Main.Value, create);
+    }
+
     /// <summary>Returns whether the request returns rows in ascending key order without filters.</summary>
     public static bool IsPlain(RangeRequest request) =>
         !request.CountOnly && !HasFilters(request) && !IsSorted(request) && !IsKeyDescending(request);
@@ -185,7 +199,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, RevisionMap Com
     /// <summary>Returns whether the request requires sorting. The index already provides key order.</summary>
     static bool IsSorted(RangeRequest request) => request.SortTarget != SortTarget.Key;
 
-    static bool IsKeyDescending(RangeRequest request) =>
+    public static bool IsKeyDescending(RangeRequest request) =>
         request.SortTarget == SortTarget.Key && request.SortOrder == SortOrder.Descend;
 
     struct PlainRows(long revision, long limit) : IEntryVisitor

@@ -34,7 +34,7 @@ struct SelectedRows(RangeRequest request, RangeReader reader, long revision, lon
             Error = StoreError.Compacted;
             return false;
         }
-        if (!MatchesFilters(candidate))
+        if (!RangeReader.PassesFilters(request, id.Main.Value, candidate.Create))
             return true;
         Matched++;
         cost += candidate.Cost;
@@ -79,16 +79,6 @@ struct SelectedRows(RangeRequest request, RangeReader reader, long revision, lon
             return default;
         row.Span.Overlaps(fields.Value, out var at);
         return row.Slice(at, fields.Value.Length);
-    }
-
-    readonly bool MatchesFilters(in Candidate candidate)
-    {
-        var mod = candidate.Found.Id.Main.Value;
-        var create = candidate.Create;
-        return (request.MaxModRevision == 0 || mod <= request.MaxModRevision)
-            && (request.MinModRevision == 0 || mod >= request.MinModRevision)
-            && (request.MaxCreateRevision == 0 || create <= request.MaxCreateRevision)
-            && (request.MinCreateRevision == 0 || create >= request.MinCreateRevision);
     }
 
     /// <summary>A row that passed the filters, with the fields needed to sort it.</summary>

@@ -32,7 +32,8 @@ public static class RequestValidation
         !request.CountOnly && (request.SortTarget != SortTarget.Key || RangeReader.HasFilters(request));
 
     /// <summary>Returns whether the range's rows, if it has any, can be sent as they are found in the index.</summary>
-    public static bool IsInKeyOrder(RangeRequest request) => request.CountOnly || RangeReader.IsPlain(request);
+    public static bool IsInKeyOrder(RangeRequest request) =>
+        request.CountOnly || request.SortTarget == RangeRequest.Types.SortTarget.Key;
 
     /// <summary>
     /// Validates a put request. Can return <c>KeyNotProvided</c>, <c>ValueProvided</c> or <c>LeaseProvided</c>.

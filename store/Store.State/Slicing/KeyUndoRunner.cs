@@ -87,8 +87,7 @@ sealed class KeyUndoRunner(
         var command = sliced.Command;
         var plan = NextSlice(sliced, sliced.Totals, out keys);
         sliced.Cost += plan.Cost;
-        sliced.ResidentBytes += keys.Where(key => key.Kind == ChangeKind.Created)
-            .Sum(key => ResidentCost.ForLiveKey(key.Key.Entry.KeyBytes, lease: 0));
+        sliced.ResidentBytes += plan.ResidentBytes;
         // Users and roles can change between the slices.
         if (Authorize(command, RequiredAccess.For(command.Restore)) is not StoreError.None and var denial)
             return denial;
@@ -96,7 +95,6 @@ sealed class KeyUndoRunner(
             return StoreError.PermissionDenied;
         if (plan.IsOutdated)
             return StoreError.PlanOutdated;
-        // A watcher needs all values of a revision in memory.
         if (command.MaxResponseBytes > 0 && sliced.Cost > command.MaxResponseBytes)
             return StoreError.ResponseTooLarge;
         if (sliced.Remaining.Count > 0)

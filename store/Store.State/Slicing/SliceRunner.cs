@@ -123,10 +123,11 @@ sealed class SliceRunner(
 
     /// <summary>Takes the next revision for the changes that a standby's source has made in it.</summary>
     /// <param name="keys">A span that contains all changed keys.</param>
-    public void StartReplicated(Command command, KeySpan keys, int changes)
+    public void StartReplicated(Command command, KeySpan keys, int changes, bool hasParts)
     {
         var sliced = Create(command);
         sliced.Command.Replication = new();
+        sliced.HasParts = hasParts;
         sliced.Remaining.Add(
             new SlicedRange
             {

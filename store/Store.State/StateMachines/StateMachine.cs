@@ -197,7 +197,9 @@ public sealed class StateMachine
     {
         command.QuotaBytes = Math.Max(0, options.QuotaBytes);
         command.MemoryBytes = View.Auth.Tenants.IsInUse ? View.SharedMemory.Total : 0;
-        CommandTable.Find(command.OperationCase)?.Prepare(command, settings with { NewLeaseId = leaseId });
+        CommandTable
+            .Find(command.OperationCase)
+            ?.Prepare(command, settings with { NewLeaseId = leaseId, FeatureLevel = View.Cluster.FeatureLevel });
     }
 
     /// <summary>

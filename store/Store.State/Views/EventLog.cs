@@ -12,6 +12,9 @@ namespace Store.State.Views;
 /// </summary>
 public sealed class EventLog : IEventHistory
 {
+    /// <summary>The size of the rows after which a page of a <see cref="LargeRevision"/> ends, in bytes.</summary>
+    const int PageBytes = 64 << 10;
+
     readonly ViewSources published;
 
     internal EventLog(ViewSources published) => this.published = published;
@@ -119,24 +122,67 @@ public sealed class EventLog : IEventHistory
         return published.Latest.PreviousKeyValue(storedEvent.Key, storedEvent.Id.Main);
     }
 
-    /// <summary>Groups rows into revisions.</summary>
+    /// <summary>Groups rows into revisions. The rows of a large revision are not kept.</summary>
     /// <param name="rows">An enumerator that is already positioned on its first row.</param>
-    static IEnumerable<RevisionEvents> ByRevision(IEnumerator<EngineRow> rows)
+    IEnumerable<RevisionEvents> ByRevision(IEnumerator<EngineRow> rows)
     {
         using (rows)
         {
-            var changes = new List<StoredEvent>();
-            do
+            for (var hasRow = true; hasRow; )
             {
-                var id = Row.ReadKey(rows.Current.Key);
-                if (changes.Count > 0 && changes[0].Id.Main != id.Main)
+                var revision = Row.ReadKey(rows.Current.Key).Main;
+                List<StoredEvent> changes = [];
+                var bytes = 0L;
+                while (HasRowOf(revision) && changes.Count < LargeRevision.MinEvents && bytes < LargeRevision.MinBytes)
                 {
-                    yield return new(changes[0].Id.Main, changes);
-                    changes = [];
+                    changes.Add(EventOf(rows.Current));
+                    bytes += rows.Current.Value.Length;
+                    hasRow = rows.MoveNext();
                 }
-                changes.Add(StoredEvent.From(new(id, Row.Checked(rows.Current.Value), Previous: default)));
-            } while (rows.MoveNext());
-            yield return new(changes[0].Id.Main, changes);
+                yield return new(revision, HasRowOf(revision) ? Large(revision) : changes);
+                while (HasRowOf(revision))
+                    hasRow = rows.MoveNext();
+
+                bool HasRowOf(Revision main) => hasRow && Row.ReadKey(rows.Current.Key).Main == main;
+            }
         }
+    }
+
+    static StoredEvent EventOf(EngineRow row) =>
+        StoredEvent.From(new(Row.ReadKey(row.Key), Row.Checked(row.Value), Previous: default));
+
+    LargeRevision Large(Revision revision) =>
+        new((first, last) => ReadPages(new RowId(revision, first), new RowId(revision, last + 1)));
+
+    /// <summary>No scan stays open between the pages, so a slow client keeps nothing in the engine alive.</summary>
+    IEnumerable<StoredEvent> ReadPages(RowId from, RowId end)
+    {
+        while (from != end && ReadPage(from, end) is [.., var last] page)
+        {
+            foreach (var change in page)
+                yield return change;
+            from = last.Id with { Sub = last.Id.Sub + 1 };
+        }
+    }
+
+    List<StoredEvent> ReadPage(RowId from, RowId end)
+    {
+        List<StoredEvent> page = [];
+        var bytes = 0L;
+        try
+        {
+            foreach (var row in published.Engine.Scan(Table.Revisions, Row.EngineKey(from), Row.EngineKey(end)))
+            {
+                page.Add(EventOf(row));
+                bytes += row.Value.Length;
+                if (bytes >= PageBytes)
+                    break;
+            }
+        }
+        catch (ObjectDisposedException) when (published.IsReplaced)
+        {
+            throw new EventsLostException();
+        }
+        return page;
     }
 }

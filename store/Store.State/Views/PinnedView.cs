@@ -19,6 +19,8 @@ namespace Store.State.Views;
 /// </remarks>
 public sealed class PinnedView : IDisposable
 {
+    const int MaxUncachedChecksumBytes = 4 << 20;
+
     readonly ViewSources published;
     readonly IEngineSnapshot snapshot;
 
@@ -123,9 +125,18 @@ public sealed class PinnedView : IDisposable
     /// </summary>
     public uint RevisionChecksum(Revision revision)
     {
+        var isWhole = revision.Value >= View.HistoryFloors.Highest && revision <= View.CompleteRevision;
+        if (isWhole && published.LargeChecksum is { } known && known.Revision == revision)
+            return known.Value;
         var crc = Crc32C.Start;
+        var bytes = 0L;
         foreach (var (key, row) in Scan(revision, revision.Next))
+        {
             crc = Crc32C.Add(Crc32C.Add(crc, key), Row.KeyValue(Row.Checked(row)).Span);
+            bytes += row.Length;
+        }
+        if (isWhole && bytes > MaxUncachedChecksumBytes)
+            published.LargeChecksum = new(revision, Crc32C.Finish(crc));
         return Crc32C.Finish(crc);
     }
 
@@ -156,12 +167,17 @@ public sealed class PinnedView : IDisposable
     /// that watchers use. A backup agent requests recent changes every few seconds, and copying them out of the engine
     /// each time would trigger more garbage collections. A row is valid only until the next one is requested.
     /// </summary>
-    internal IEnumerable<(RowId Id, ReadOnlyMemory<byte> Row)> Rows(Revision after)
+    internal IEnumerable<(RowId Id, ReadOnlyMemory<byte> Row)> Rows(Revision after) =>
+        RowsFrom(new RowId(after.Next, Sub: 0));
+
+    /// <summary>Like <see cref="Rows"/>, but starts at the given change.</summary>
+    internal IEnumerable<(RowId Id, ReadOnlyMemory<byte> Row)> RowsFrom(RowId first)
     {
         Invariant.Require(View.Incomplete is null);
-        var recent = published.Tail.Newest(after.Value, View.Revision.Value);
+        // The buffer is used only for whole revisions.
+        var recent = published.Tail.Newest(first.Main.Value - (first.Sub == 0 ? 1 : 0), View.Revision.Value);
         Revision firstRecent = new(View.Revision.Value + 1 - recent.Count);
-        var from = Row.EngineKey(new RowId(after.Next, Sub: 0));
+        var from = Row.EngineKey(first);
         foreach (var (key, row) in snapshot.Stream(Table.Revisions, from, Row.EngineKey(new(firstRecent, 0))))
         {
             Row.Check(row.Span);

@@ -83,20 +83,18 @@ public sealed class RangeChunks
         var error = view.Reader.Check(request);
         if (error != StoreError.None)
             return error;
-        RangePages pages = new PagesByKey(view.Reader, request);
-        if (!request.CountOnly && request.SortTarget != SortTarget.Key)
-        {
-            error = view.Reader.Find(request, maxCost, out var found);
-            pages = new FoundPages(found);
-        }
-        if (error == StoreError.None)
-            chunks = new(
-                pages,
-                new RowLoader(view.Reader, keyspace ?? Keyspace.Whole, request.KeysOnly),
-                request,
-                targetBytes
-            );
-        return error;
+        RangePages? pages = RequestValidation.IsInKeyOrder(request)
+            ? new PagesByKey(view.Reader, request)
+            : SortedPages.TryCreate(view.Reader, request, maxCost);
+        if (pages is null)
+            return StoreError.ResponseTooLarge;
+        chunks = new(
+            pages,
+            new RowLoader(view.Reader, keyspace ?? Keyspace.Whole, request.KeysOnly),
+            request,
+            targetBytes
+        );
+        return StoreError.None;
     }
 
     /// <summary>Returns the next chunk, or <c>null</c> after the last chunk.</summary>

@@ -1,7 +1,7 @@
 using Store.Protocol.Etcdserverpb;
-using Store.Raft;
 using Store.State.Keyspaces;
 using Store.State.Mvcc;
+using Store.State.Requests;
 
 namespace Store.State.Views;
 
@@ -38,6 +38,15 @@ public sealed class RangeRows
     /// <summary>The total encoded size of all rows as fields of the response.</summary>
     public long KeyValueBytes { get; internal init; }
 
+    /// <summary>Whether finding a page can take much longer than sending it, because of a sort or a filter.</summary>
+    public bool IsScan { get; private init; }
+
+    /// <summary>The memory that the order of the rows occupies, in bytes.</summary>
+    internal long SortBytes => (pages as SortedPages)?.Bytes ?? 0;
+
+    /// <summary>Returns the most memory that sorting a range with this many keys needs, in bytes.</summary>
+    public static long MaxSortBytesOf(long keys) => SortedRun.MaxBytesOf(keys);
+
     /// <summary>
     /// Returns the next rows, or <c>null</c> after the last one. Their total size can exceed
     /// <paramref name="maxBytes"/> by at most one row.
@@ -73,81 +82,100 @@ public sealed class RangeRows
         long maxCost,
         out RangeRows? rows,
         Keyspace? keyspace = null
-    )
-    {
-        var loader = new RowLoader(view.Reader, keyspace ?? Keyspace.Whole, request.KeysOnly);
-        rows = null;
-        var error = view.Reader.Check(request);
-        if (error != StoreError.None)
-            return error;
-        if (!RangeReader.IsPlain(request))
-            return BeginSorted(view.Reader, request, loader, maxCost, out rows);
-        rows = BeginPlain(view.Reader, request, loader);
-        return StoreError.None;
-    }
-
-    /// <summary>Starts reading a range in key order. Rows are looked up as they are read.</summary>
-    static RangeRows BeginPlain(RangeReader reader, RangeRequest request, RowLoader loader)
-    {
-        var revision = request.Revision <= 0 ? reader.Current : request.Revision;
-        var keys = new KeyRange(request.Key.Span, request.RangeEnd.Span);
-        var count = IndexReader.Count(reader.Root, keys, revision);
-        var rows = request.Limit > 0 ? Math.Min(count, request.Limit) : count;
-        var sizes = new Sizes(loader, revision, rows);
-        IndexReader.Walk(reader.Root, keys, revision, descending: false, ref sizes);
-        return new(new PagesByKey(reader, request), loader, rows)
-        {
-            Revision = new(reader.Current),
-            Count = count,
-            More = count > rows,
-            KeyValueBytes = sizes.Bytes,
-        };
-    }
+    ) => Begin(view.Reader, request, maxCost, keyspace ?? Keyspace.Whole, out rows);
 
     /// <summary>
-    /// Starts reading a sorted or filtered range. All rows and their order are determined before any row is returned.
+    /// Starts reading the values that a deletion removed at a revision. Returns <c>null</c> if they have been compacted
+    /// and are not retained.
     /// </summary>
-    static StoreError BeginSorted(
+    public static RangeRows? BeginDeleted(
+        PinnedView view,
+        DeleteRangeRequest deletion,
+        long revision,
+        Keyspace keyspace
+    )
+    {
+        var request = new RangeRequest
+        {
+            Key = deletion.Key,
+            RangeEnd = deletion.RangeEnd,
+            Revision = revision - 1,
+        };
+        Begin(view.RetainedReader, request, maxCost: 0, keyspace, out var rows);
+        return rows;
+    }
+
+    static StoreError Begin(
         RangeReader reader,
         RangeRequest request,
-        RowLoader loader,
         long maxCost,
+        Keyspace keyspace,
         out RangeRows? rows
     )
     {
         rows = null;
-        var error = reader.Find(request, maxCost, out var found);
-        Invariant.Require(error != StoreError.Compacted, "compaction cannot delete the rows of a pinned view");
-        if (error != StoreError.None)
+        if (reader.Check(request) is not StoreError.None and var error)
             return error;
-        var bytes = 0L;
-        foreach (var row in found.Rows)
-            bytes += KeyValueCodec.FieldSize(loader.SizeOf(row));
-        rows = new(new FoundPages(found), loader, found.Rows.Count)
+        RangePages? pages = RequestValidation.IsInKeyOrder(request)
+            ? new PagesByKey(reader, request)
+            : SortedPages.TryCreate(reader, request, maxCost);
+        if (pages is null)
+            return StoreError.ResponseTooLarge;
+        var loader = new RowLoader(reader, keyspace, request.KeysOnly);
+        var limit = request.Limit > 0 ? request.Limit : long.MaxValue;
+        var revision = request.Revision <= 0 ? reader.Current : request.Revision;
+        var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
+        var sizes = new Sizes(reader, request, loader, revision, limit);
+        // The order matters for the size only if the limit leaves rows out.
+        if (pages is SortedPages sorted && sorted.Matched > limit)
+            sizes.AddFirstRows(sorted.Copy());
+        else if (!request.CountOnly)
+            IndexReader.Walk(reader.Root, range, revision, RangeReader.IsKeyDescending(request), ref sizes);
+        rows = new(pages, loader, sizes.Rows)
         {
             Revision = new(reader.Current),
-            Count = found.Count,
-            More = found.More,
-            KeyValueBytes = bytes,
+            Count = IndexReader.Count(reader.Root, range, revision),
+            More = sizes.More,
+            KeyValueBytes = sizes.Bytes,
+            IsScan = RequestValidation.RequiresFullScan(request),
         };
         return StoreError.None;
     }
 
-    struct Sizes(RowLoader loader, long revision, long rows) : IEntryVisitor
+    /// <summary>Measures the rows of the response.</summary>
+    struct Sizes(RangeReader reader, RangeRequest request, RowLoader loader, long revision, long limit) : IEntryVisitor
     {
-        long rowsLeft = rows;
+        readonly bool hasFilters = RangeReader.HasFilters(request);
+
+        public long Rows { get; private set; }
 
         public long Bytes { get; private set; }
 
+        public bool More { get; private set; }
+
         public bool Visit(in KeyEntry entry)
         {
-            if (rowsLeft == 0)
-                return false;
-            if (!entry.TryAt(revision, out var id))
+            if (!entry.TryAt(revision, out var id) || (hasFilters && !reader.PassesFilters(request, entry, id)))
                 return true;
-            rowsLeft--;
+            More = Rows == limit;
+            if (More)
+                return false;
+            Rows++;
             Bytes += KeyValueCodec.FieldSize(loader.SizeOf(entry.Found(id)));
             return true;
+        }
+
+        /// <summary>Adds the rows up to the limit, from pages that have more than that.</summary>
+        public void AddFirstRows(RangePages pages)
+        {
+            More = true;
+            while (Rows < limit)
+            {
+                Rows += pages
+                    .Next(Math.Min(limit - Rows, MaxPageRows), long.MaxValue, loader.SizeOf, out var bytes)
+                    .Length;
+                Bytes += bytes;
+            }
         }
     }
 }

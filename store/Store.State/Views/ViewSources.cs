@@ -39,11 +39,19 @@ sealed class ViewSources : RowStorage
     /// </summary>
     public bool IsReplaced => InUse != this;
 
+    /// <summary>
+    /// The last checksum of a large revision. Standbys and backup agents ask for it repeatedly, and computing it can
+    /// take longer than they wait.
+    /// </summary>
+    public Checksum? LargeChecksum { get; set; }
+
     public void ReplaceWith(ViewSources next)
     {
         next.activeState = activeState;
         activeState.InUse = next;
     }
+
+    public sealed record Checksum(Revision Revision, uint Value);
 
     /// <summary>
     /// Points to the active state. All successive states of a replica share one instance, so that an old view does not

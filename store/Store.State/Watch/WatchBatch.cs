@@ -26,6 +26,10 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     /// <summary>The groups that have events in the current batch.</summary>
     readonly List<WatcherGroup> touched = [];
 
+    /// <summary>The matches of the current batch, if it consists of a large revision.</summary>
+    LargeRevisionMatches? large;
+    bool overlapsTooOften;
+
     long maxPullBytes;
 
     /// <summary>The size of the events at which a batch of the current pull ends, in bytes.</summary>
@@ -51,7 +55,7 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     public long PostponedBytes { get; private set; }
 
     /// <inheritdoc cref="WatchStream.IsOverloaded"/>
-    public bool IsOverloaded => matchBytes > limits.MaxMatchBytes;
+    public bool IsOverloaded => matchBytes > limits.MaxMatchBytes || overlapsTooOften;
 
     /// <inheritdoc cref="WatchStream.NeedsScan"/>
     public bool NeedsScan { get; private set; }
@@ -84,6 +88,13 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
         Revision? stoppedAfter = null;
         foreach (var change in changes)
         {
+            if (change.Events is LargeRevision events)
+            {
+                if (scanned == 0)
+                    return Collect(new LargeRevisionMatches(change.Revision, events, history));
+                stoppedAfter = new Revision(change.Revision.Value - 1);
+                break;
+            }
             for (var i = 0; i < change.Events.Count && !IsOverloaded && !NeedsScan; i++)
             {
                 var size = Add(change.Events[i], history, forCatchingUp);
@@ -111,27 +122,60 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     /// <param name="position">The stream's current revision.</param>
     public void Emit(bool forCatchingUp, Revision position, List<WatchReply> replies)
     {
+        if (large is not null)
+            EmitLarge(large, forCatchingUp, position, replies);
+        large = null;
         foreach (var group in touched)
         {
             var found = new SharedEvents(group.Found!);
             group.Found = null;
             foreach (var watcher in group.Watchers)
             {
-                if (watcher.CatchingUp == forCatchingUp)
-                    EmitTo(watcher, found.For(watcher), position, replies);
+                if (watcher.CatchingUp == forCatchingUp && found.For(watcher) is [.., var last] accepted)
+                    EmitTo(watcher, accepted, last.Stored.Id.Main, position, replies);
             }
         }
         touched.Clear();
     }
 
-    static void EmitTo(Watcher watcher, IReadOnlyList<WatchEvent> accepted, Revision position, List<WatchReply> replies)
+    /// <summary>Collects a batch that consists of one large revision.</summary>
+    CollectedBatch Collect(LargeRevisionMatches revision)
     {
-        if (accepted.Count == 0)
-            return;
+        NeedsScan = isQuick;
+        var fits = !NeedsScan && LargeRevision.MinBytes <= maxPullBytes;
+        overlapsTooOften = fits && !revision.TryCollect(watchers, limits.MaxMatchBytes / BytesPerMatch);
+        if (!fits || overlapsTooOften)
+        {
+            Discard(LargeRevision.MinBytes);
+            return new CollectedBatch(revision.Revision, IsFull: false, IsPostponed: true);
+        }
+        large = revision;
+        PulledBytes += LargeRevision.MinBytes;
+        return new CollectedBatch(revision.Revision, IsFull: false, IsPostponed: false) { IsLarge = true };
+    }
+
+    void EmitLarge(LargeRevisionMatches revision, bool forCatchingUp, Revision position, List<WatchReply> replies)
+    {
+        foreach (var watcher in watchers.All)
+        {
+            if (watcher.CatchingUp == forCatchingUp && revision.For(watcher) is { } accepted)
+                EmitTo(watcher, accepted, revision.Revision, position, replies);
+        }
+    }
+
+    /// <param name="last">The revision of the last event.</param>
+    static void EmitTo(
+        Watcher watcher,
+        IReadOnlyList<WatchEvent> accepted,
+        Revision last,
+        Revision position,
+        List<WatchReply> replies
+    )
+    {
         watcher.Quiet = false;
         // As in etcd, the header revision is the event's revision for a synced watcher and the current revision for a
         // watcher that is catching up. In both cases, the header revision never decreases.
-        var revision = watcher.CatchingUp ? position : accepted[^1].Stored.Id.Main;
+        var revision = watcher.CatchingUp ? position : last;
         replies.Add(
             new WatchReply(WatchReplyKind.Events, watcher.Id, revision)
             {
@@ -205,4 +249,8 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
 /// <param name="StoppedAfter">The revision at which a limit was reached, or <c>null</c> if none was.</param>
 /// <param name="IsFull">Whether the matching events reached the size limit of a batch.</param>
 /// <param name="IsPostponed">Whether the batch was discarded for lack of memory, and must be read again.</param>
-readonly record struct CollectedBatch(Revision? StoppedAfter, bool IsFull, bool IsPostponed);
+readonly record struct CollectedBatch(Revision? StoppedAfter, bool IsFull, bool IsPostponed)
+{
+    /// <summary>Whether the batch is a <see cref="LargeRevision"/>.</summary>
+    public bool IsLarge { get; init; }
+}

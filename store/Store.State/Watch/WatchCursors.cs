@@ -197,6 +197,8 @@ sealed class WatchCursors(WatcherSet watchers, WatchBatch batch)
         maySkip = !collected.IsFull;
         if (collected.IsPostponed)
             return new Revision(from.Value - 1);
+        if (collected is { IsLarge: true, StoppedAfter: { } large })
+            CancelCompacted(history, large, forCatchingUp, replies);
         batch.Emit(forCatchingUp, Position, replies);
         return collected.StoppedAfter ?? last;
     }

@@ -107,6 +107,13 @@ public sealed class WatchHub(Revision published)
     void NotifyStreams(RevisionEvents change)
     {
         var events = change.Events;
+        if (events is LargeRevision)
+        {
+            // The events have just been evicted from memory, and the hub must not read them from disk.
+            foreach (var stream in streams)
+                stream.Mark(change.Revision);
+            return;
+        }
         var matches = 0L;
         for (var i = 0; i < events.Count; i++)
         {

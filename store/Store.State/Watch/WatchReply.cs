@@ -94,6 +94,7 @@ public readonly record struct WatchReply(WatchReplyKind Kind, long WatchId, Revi
 
     /// <summary>
     /// The events in order. The list contains only complete revisions, and it is empty unless the reply kind is Events.
+    /// For a large revision it is a <see cref="LazyList{T}"/>, which can throw <see cref="EventsLostException"/>.
     /// </summary>
     public IReadOnlyList<WatchEvent>? Events { get; init; }
 

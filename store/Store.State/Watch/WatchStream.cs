@@ -20,8 +20,7 @@ public sealed record WatchLimits
     public int MaxBatchRevisions { get; init; } = 1000;
 
     /// <summary>
-    /// The maximum number of changes scanned per batch, including changes that match no watcher. A single revision can
-    /// contain a hundred thousand changes.
+    /// The maximum number of changes scanned per batch, including changes that match no watcher.
     /// </summary>
     public int MaxBatchChanges { get; init; } = 2000;
 }

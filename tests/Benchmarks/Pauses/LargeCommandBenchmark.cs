@@ -15,9 +15,6 @@ sealed class LargeCommandBenchmark(Options options)
     const int KeysPerTransaction = 100;
     const string Family = "large";
 
-    /// <summary>By default, the store rejects a restore of 200,000 keys of this size.</summary>
-    const string RestoreLimit = "--max-read-response-bytes=536870912";
-
     static readonly ByteString First = ByteString.CopyFromUtf8($"/registry/{Family}/");
     static readonly ByteString End = ByteString.CopyFromUtf8($"/registry/{Family}0");
     static readonly TimeSpan Goal = TimeSpan.FromMilliseconds(100);
@@ -31,8 +28,7 @@ sealed class LargeCommandBenchmark(Options options)
     {
         foreach (var product in options.Targets)
         {
-            string[] flags = product == Product.Store ? [RestoreLimit] : [];
-            await using var target = new Target(Contender.Of(product), Size, options, flags);
+            await using var target = new Target(Contender.Of(product), Size, options);
             await target.StartAsync(cancellationToken);
             await MeasureAsync(target, new(cancellationToken: cancellationToken));
         }

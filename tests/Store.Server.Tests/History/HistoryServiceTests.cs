@@ -211,9 +211,9 @@ public sealed class HistoryServiceTests : IAsyncLifetime
 
     [Fact]
     [Soak(Shard.History)]
-    public async Task A_restore_that_exceeds_the_memory_limit_is_rejected_before_it_writes()
+    public async Task A_restore_that_exceeds_the_quota_fails_its_check()
     {
-        await using var small = await AuthEnabledStore.StartAsync("--max-read-response-bytes=1048576");
+        await using var small = await AuthEnabledStore.StartAsync("--quota-backend-bytes=2000000");
         foreach (var key in Enumerable.Range(0, 4))
             await small.Keys.PutAsync(
                 new() { Key = Text($"a/{key}"), Value = ByteString.CopyFrom(new byte[300_000]) },
@@ -228,14 +228,14 @@ public sealed class HistoryServiceTests : IAsyncLifetime
         var rejection = await Assert.ThrowsAsync<RpcException>(async () =>
         {
             using var call = new Protocol.History.HistoryService.HistoryServiceClient(small.Channel).Revert(
-                new() { Revision = before.Header.Revision },
+                new() { Revision = before.Header.Revision, CheckOnly = true },
                 small.Root,
                 cancellationToken: Token
             );
             await ReadAllAsync(call);
         });
         Assert.Equal(StatusCode.ResourceExhausted, rejection.StatusCode);
-        Assert.Matches(@"restore .*\d+ MiB.*--max-read-response-bytes", rejection.Status.Detail);
+        Assert.Equal("etcdserver: mvcc: database space exceeded", rejection.Status.Detail);
         Assert.Equal(before.Header.Revision, (await small.GetAsync("a/", small.Root)).Header.Revision);
     }
 

@@ -53,7 +53,7 @@ public sealed class RangePageWriterTests
     {
         using var view = await flow.PinnedViews.PinAsync(member.Loop, call.Http, request);
         Assert.Equal(StoreError.None, RangeRows.Begin(view, request, long.MaxValue, out var rows));
-        using var writer = new RangePageWriter(call, flow.Bytes.Responses, request);
+        using var writer = new RangePageWriter(call, flow);
         var pipe = new Pipe(new(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
         var writing = WriteAsync();
         List<RangeResponse> pages = [];

@@ -1,5 +1,7 @@
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.History;
 using Store.State.Leases;
 using Store.State.Requests;
 using Xunit;
@@ -46,7 +48,7 @@ public sealed class CommandCostTests
     }
 
     [Fact]
-    public void A_restore_of_more_than_fits_into_memory_is_rejected()
+    public void A_restore_of_more_than_fits_into_memory_is_rejected_until_the_upgrade_is_finalized()
     {
         Fill(machine, "big/", 4, valueBytes: 1_400_000);
         var keys = Prefix("big/");
@@ -58,6 +60,30 @@ public sealed class CommandCostTests
         };
         Fill(machine, "big/", 4, valueBytes: 1);
         AssertRejected(machine, Prepare(new() { Restore = restore }), StoreError.ResponseTooLarge);
+        RaiseFeatureLevel();
+        RunToEnd(new() { Restore = restore });
+        Assert.Equal(1_400_000, Machine.Decoded(machine.Range("big/000003"))[0].Value.Length);
+    }
+
+    [Theory]
+    [InlineData(1 << 20, 1 << 20, StoreError.None)]
+    [InlineData(150_000, 1 << 20, StoreError.NoSpace)]
+    [InlineData(1 << 20, 100, StoreError.StateMemoryFull)]
+    public void A_plan_shows_whether_a_restore_fits(long quota, long stateLimit, StoreError expected)
+    {
+        Fill(machine, "k/", 10, valueBytes: 10_000);
+        var restore = new Restore
+        {
+            Key = Prefix("k/").Key,
+            RangeEnd = Prefix("k/").RangeEnd,
+            ToRevision = machine.View.Revision.Value,
+        };
+        machine.Delete("k/", "k0");
+        machine.State.SetLimits(new(stateLimit, 2 * stateLimit, quota));
+        using var view = machine.View.Pin();
+        var plan = new HistoryReader(view, nowMs: 0).Plan(restore);
+        while (plan.Advance()) { }
+        Assert.Equal(expected, KeyUndoCapacity.Check(machine.View, plan, tenant: null));
     }
 
     [Theory]
@@ -126,15 +152,18 @@ public sealed class CommandCostTests
     }
 
     [Fact]
-    public void A_deletion_of_too_many_keys_is_rejected()
+    public void A_deletion_of_too_many_keys_is_rejected_until_the_upgrade_is_finalized()
     {
         var delete = Prepare(new() { DeleteRange = DeletePrefix("k/").RequestDeleteRange });
         Fill(machine, "k/", 101, valueBytes: 1);
         AssertRejected(machine, delete, StoreError.TooManyDeletions);
+        RaiseFeatureLevel();
+        RunToEnd(delete);
+        Assert.Equal(0, machine.View.KeyCount);
     }
 
     [Fact]
-    public void A_full_lease_accepts_no_more_keys()
+    public void A_full_lease_accepts_no_more_keys_until_the_upgrade_is_finalized()
     {
         machine.Grant(7);
         foreach (var key in Keys("k/", 100))
@@ -155,6 +184,9 @@ public sealed class CommandCostTests
         var put = AuthMachine.Put("another", lease: 7);
         AssertRejected(machine, Prepare(new() { Put = put.RequestPut }), StoreError.LeaseTooLarge);
         AssertRejected(machine, Prepare(new() { Txn = Txn([put]) }), StoreError.LeaseTooLarge);
+        RaiseFeatureLevel();
+        RunToEnd(new() { Put = put.RequestPut });
+        Assert.Equal(101, machine.View.KeyCount);
     }
 
     [Fact]
@@ -226,6 +258,20 @@ public sealed class CommandCostTests
         var before = member.View.StateHash;
         Assert.Equal(expected, member.Run(command).Error);
         Assert.Equal(before, member.View.StateHash);
+    }
+
+    void RaiseFeatureLevel() =>
+        machine.Run(
+            new()
+            {
+                Incarnation = new() { Value = 5, FeatureLevel = FeatureLevels.LargeState },
+            }
+        );
+
+    void RunToEnd(Command command)
+    {
+        machine.Run(Prepare(command));
+        machine.State.FinishSlices();
     }
 
     Command Prepare(Command command)

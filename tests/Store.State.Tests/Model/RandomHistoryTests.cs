@@ -167,6 +167,9 @@ public sealed class RandomHistoryTests
                 (more, count) == (actual.More, actual.Count),
                 $"{where}: {request} returned {(actual.More, actual.Count)}, expected {(more, count)}"
             );
+            using var view = machine.View.Pin();
+            Assert.Equal(StoreError.None, RangeRows.Begin(view, request, long.MaxValue, out var rows));
+            Assert.Equal(new RangeResponse(expected) { Header = null }, StreamedRangeTests.Read(rows!, pageBytes: 40));
         }
 
         void CompareEvents(string where)

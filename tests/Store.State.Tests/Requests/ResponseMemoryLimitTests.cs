@@ -225,14 +225,13 @@ public class ResponseMemoryLimitTests
     }
 
     [Fact]
-    public void A_sort_by_value_that_exceeds_the_memory_limit_is_rejected()
+    public void A_sort_needs_memory_for_the_number_of_keys_but_not_for_their_values()
     {
         var request = RangeAll();
         (request.SortTarget, request.SortOrder) = (SortTarget.Value, SortOrder.Ascend);
         using var view = CreateFilledMachine(new()).View.Pin();
-        Assert.Equal(StoreError.ResponseTooLarge, RangeRows.Begin(view, request, 100_000, out _));
-        request.Limit = 5;
-        Assert.Equal(StoreError.None, RangeRows.Begin(view, request, 100_000, out _));
+        Assert.Equal(StoreError.ResponseTooLarge, RangeRows.Begin(view, request, Keys, out _));
+        Assert.Equal(StoreError.None, RangeRows.Begin(view, request, RangeRows.MaxSortBytesOf(Keys), out _));
     }
 
     static Machine CreateFilledMachine(StateOptions options)
