@@ -56,6 +56,7 @@ static class AuditedRequest
         "value",
         "password",
         "hashedPassword",
+        "token",
         "key_pem",
         "certificate_pem",
         "client_ca_pem",

@@ -99,6 +99,20 @@ public sealed class ConsoleLoginTests
         Assert.Contains("the cluster has no leader", start.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_audit_log_records_a_logout_without_its_token()
+    {
+        using var files = new CertificateDirectory();
+        await using var member = await MemberProcess.StartSingleAsync($"--audit-log-path={files["audit.log"]}");
+        var sessions = new SessionService.SessionServiceClient(member.Channel);
+        await sessions.LogOutAsync(new() { Token = "confidential.1" }, cancellationToken: Token);
+        await member.StopAsync();
+
+        var log = await File.ReadAllTextAsync(files["audit.log"], Token);
+        Assert.Contains("LogOut", log, StringComparison.Ordinal);
+        Assert.DoesNotContain("confidential", log, StringComparison.Ordinal);
+    }
+
     static string[] Flags(TenantCluster cluster, string user) =>
         [$"--endpoints={cluster.Members.Endpoints}", $"--user={user}:{TenantCluster.PasswordOf(user)}"];
 
