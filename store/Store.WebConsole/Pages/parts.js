@@ -57,6 +57,7 @@ export function Filter({ title, kind, value, onChange }) {
   useEffect(() => {
     if (document.activeElement !== input.current) input.current.value = value;
   }, [value]);
+  useEffect(() => () => clearTimeout(timer.current), []);
   const onInput = ({ target }) => {
     clearTimeout(timer.current);
     timer.current = setTimeout(() => onChange(target.value), TYPING_PAUSE_MS);
