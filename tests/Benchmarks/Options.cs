@@ -40,7 +40,7 @@ sealed record Options
           --shadow              With --nodes, measure only etcd, first alone and then with a shadow.
           --connections N       Open this many connections to one member at once.
           --memory              Find how much of each workload etcd serves within each memory budget, and run that much
-                                on one member with that budget (about 4 minutes). As root, a cgroup enforces it.
+                                on one member with that budget (about 5 minutes). As root, a cgroup enforces it.
           --memory-parts A,B    Like --memory, but only these workloads: events, keys, pods, leases, watchers,
                                 connections.
           --memory-scale F      With --memory, multiply the size at which each workload is capped (default: 1).

@@ -46,15 +46,8 @@ sealed class MemoryBenchmark(Options options)
                 WritesPerEntry = PodLoad.PerTransaction,
             },
             new("leases", "leases", 120_000, target => new LeaseLoad(target.Leader)),
-            new("watchers", "watchers", 300_000, target => new WatchLoad(target.Leader)) { IsState = false },
-            new("connections", "TLS connections", 4_000, target => new WatchLoad(
-                target.Leader,
-                target.Cluster.Certificates!
-            ))
-            {
-                IsState = false,
-                HasTls = true,
-            },
+            new("watchers", "watchers", 300_000, WatchLoad.Watchers) { IsState = false },
+            new("connections", "TLS connections", 2_500, WatchLoad.Connections) { IsState = false, HasTls = true },
         ];
 
     public async Task<string> RunAsync(CancellationToken stop)

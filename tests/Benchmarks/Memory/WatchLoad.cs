@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -19,25 +17,20 @@ sealed class WatchLoad : GrowingLoad
 
     static readonly ByteString SharedKey = ByteString.CopyFromUtf8("shared");
 
-    /// <summary>The client certificate for a connection per stream, or <c>null</c> if streams share one.</summary>
-    readonly SslStreamCertificateContext? identity;
-    readonly X509Certificate2Collection authorities = [];
+    readonly bool sharesConnection;
     readonly ConcurrentQueue<GrpcChannel> channels = [];
     readonly ConcurrentQueue<IAsyncStreamReader<WatchResponse>> streams = [];
 
-    /// <summary>Opens streams of 1,000 watchers on one connection.</summary>
-    public WatchLoad(MemberProcess member)
-        : base(member, batch: 1_000, concurrency: 4) { }
+    WatchLoad(MemberProcess member, int watchersPerStream, int concurrency, bool sharesConnection)
+        : base(member, watchersPerStream, concurrency) => this.sharesConnection = sharesConnection;
 
-    /// <summary>Opens TLS connections with one watcher each, which keeps them from being closed as idle.</summary>
-    public WatchLoad(MemberProcess member, ClusterCertificates certificates)
-        : base(member, batch: 1, concurrency: 8)
-    {
-        var (ca, certificate, key) = certificates.ClientFiles;
-        authorities.ImportFromPemFile(ca);
-        var leaf = X509Certificate2.CreateFromPemFile(certificate, key);
-        identity = SslStreamCertificateContext.Create(leaf, authorities, offline: true);
-    }
+    /// <summary>Streams of 1,000 watchers on one connection.</summary>
+    public static WatchLoad Watchers(Target target) =>
+        new(target.Leader, 1_000, concurrency: 4, sharesConnection: true);
+
+    /// <summary>Connections with one watcher each, which keeps them from being closed as idle.</summary>
+    public static WatchLoad Connections(Target target) =>
+        new(target.Leader, 1, concurrency: 8, sharesConnection: false);
 
     public override async Task FinishAsync(CancellationToken stop)
     {
@@ -56,7 +49,7 @@ sealed class WatchLoad : GrowingLoad
     protected override async Task AddAsync(int first, int count, CancellationToken stop)
     {
         // Disposing of the channel ends the call.
-        var call = new Watch.WatchClient(identity is null ? Member.Channel : Connect()).Watch(cancellationToken: stop);
+        var call = new Watch.WatchClient(sharesConnection ? Member.Channel : Connect()).Watch(cancellationToken: stop);
         var sending = SendAsync(call.RequestStream, first, count, stop);
         try
         {
@@ -99,16 +92,6 @@ sealed class WatchLoad : GrowingLoad
     {
         var handler = Member.NewHandler();
         handler.ConnectTimeout = Patience;
-        // Building chains against the system's CAs for each handshake would take most of the time.
-        var tls = handler.SslOptions;
-        tls.ClientCertificateContext = identity;
-        (tls.LocalCertificateSelectionCallback, tls.RemoteCertificateValidationCallback) = (null, null);
-        tls.CertificateChainPolicy = new()
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-        };
-        tls.CertificateChainPolicy.CustomTrustStore.AddRange(authorities);
         var channel = GrpcChannel.ForAddress(
             Member.ClientUrl,
             new() { HttpHandler = handler, DisposeHttpClient = true }
