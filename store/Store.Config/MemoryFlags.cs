@@ -89,5 +89,5 @@ static class MemoryFlags
     public static long ResponseBytes(FlagValues flags, MemoryBudget memory) =>
         flags["max-read-response-bytes"].Number is var specified and not 0
             ? Math.Max(specified, 1 << 20)
-            : memory.ResponsesPerClient;
+            : memory.Work.ResponsesPerClient;
 }

@@ -9,7 +9,7 @@ namespace Store.Kubeadm;
 /// <param name="QuotaBytes">The quota, or 0 for none.</param>
 sealed record ManifestLimits(MemoryBudget Memory, long QuotaBytes)
 {
-    public MemberLimits Limits => new(Memory.State, Memory.StateCeiling, QuotaBytes);
+    public MemberLimits Limits => Memory.LimitsWith(QuotaBytes);
 
     public static ManifestLimits Of(EtcdManifest manifest)
     {

@@ -40,7 +40,7 @@ public sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver 
     /// <summary>The latest replicated revision, or <c>null</c> while the snapshot is being copied.</summary>
     long? Revision => target?.View is { Replication.IsCopying: false } view ? view.Revision.Value : null;
 
-    StateSize Size => new(target!.View.ResidentBytes, target.View.LiveBytes);
+    StateSize Size => new(target!.View.ResidentBytes, target.View.LiveBytes) { FeatureLevel = target.View.MemoryLevel };
 
     LinkState? Link => target?.View.Replication.Cluster;
 
@@ -91,7 +91,7 @@ public sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver 
     /// </summary>
     public void RequireRoom(string name, MemberLimits limits)
     {
-        if (MemberCapacity.Of(limits).CheckWritable(Size, limits.StateBytes) is { } problem)
+        if (MemberCapacity.CheckWritable(limits, Size) is { } problem)
             throw new MigrationException(
                 $"etcd was not changed, because {name} would reject writes: {problem.Message}"
             );

@@ -27,7 +27,7 @@ sealed class StagedTarget(StateMachine state) : IChangeTarget
 
     public StateView View => state.View;
 
-    public Capacity Capacity => MemberCapacity.Of(View.Limits);
+    public Capacity Capacity => MemberCapacity.Of(View.Limits, View.MemoryLevel);
 
     public int MaxBatchBytes => 16 << 20;
 
@@ -48,7 +48,7 @@ sealed class StagedTarget(StateMachine state) : IChangeTarget
         );
 
     /// <summary>The copy continues beyond the member's limit while this process can, to find the exact size.</summary>
-    bool IsOutOfMemory => View.ResidentBytes > MemoryBudget.Default.StateCeiling;
+    bool IsOutOfMemory => View.UsedBytes > MemoryBudget.Default.StateCeiling;
 
     public Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken) =>
         Task.Run(

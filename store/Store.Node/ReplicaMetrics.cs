@@ -74,7 +74,7 @@ public static class ReplicaMetrics
         MetricRegistry.Gauge(
             "storecluster_memory_budget_needed_bytes",
             "Smallest memory budget in bytes whose state limit the current state fills to at most 70%.",
-            () => MemoryBudget.For(loop.View.ResidentBytes).Bytes
+            () => MemoryBudget.For(loop.View).Bytes
         );
         MetricRegistry.Gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.", () =>
             options.QuotaBytes

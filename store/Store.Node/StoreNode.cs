@@ -15,6 +15,7 @@ using Store.Raft;
 using Store.State;
 using Store.State.Engine;
 using Store.State.EtcdFormat;
+using Store.State.Membership;
 using Store.State.Mvcc;
 using Store.State.Replicas;
 using Store.State.StateMachines;
@@ -61,6 +62,7 @@ public sealed class StoreNode : IAsyncDisposable
     Task background = Task.CompletedTask;
 
     /// <summary>A task that completes when all replaced engines have been closed.</summary>
+    readonly MemberLimits limits;
     Task retired = Task.CompletedTask;
     RocksEngine engine;
     int disposed;
@@ -82,7 +84,8 @@ public sealed class StoreNode : IAsyncDisposable
         Identity = new(storage.ClusterId, storage.Self, options.Name);
         clusterLog = new(storage.ClusterId, storage.Self, logger);
         authLog = new(storage.State.View.Auth, logger);
-        memoryLog = new(options.Memory, time, logger);
+        limits = options.Limits;
+        memoryLog = new(limits, time, logger);
         engine = storage.Engine;
         writer = new(storage.Log, sequence => Loop!.Persisted(sequence), Fail);
         flusher = new(
@@ -97,7 +100,7 @@ public sealed class StoreNode : IAsyncDisposable
         {
             Namespace = options.PeerNamespace,
             Limits = options.Limits,
-            MaxOutboxBytes = options.Memory.PeerOutbox,
+            MaxOutboxBytes = options.Memory.Work.PeerOutbox,
             Validator = new(time, logger) { MaxTxnOperations = options.MaxTxnOperations },
         };
         var replicaOptions = options.ToReplicaOptions(storage.Self);
@@ -181,6 +184,9 @@ public sealed class StoreNode : IAsyncDisposable
         // The replica compacts its log when it next handles a heartbeat.
         await Task.Delay(2 * options.HeartbeatInterval, time, cancellationToken);
     }
+
+    /// <inheritdoc cref="StateMachine.ReleaseMemory"/>
+    public void ReleaseMemory(long cacheBytes) => Loop.Post(replica => replica.State.ReleaseMemory(cacheBytes));
 
     void LogCompaction(Revision revision, TimeSpan took)
     {
@@ -349,8 +355,8 @@ public sealed class StoreNode : IAsyncDisposable
     void OnViewPublished(StateView view)
     {
         // The others have admitted more than this member can hold, because they did not know its limit.
-        if (view.ResidentBytes > options.Memory.StateCeiling)
-            throw MemoryShortage.OfState(options.Memory, view.ResidentBytes);
+        if (view.UsedBytes > limits.CeilingBytes)
+            throw MemoryShortage.OfState(options.Memory, view.ResidentBytes, view.MemoryLevel);
         flusher.OnApplied(view);
         memoryLog.LogChanges(view);
         rebuild.OnApplied(view);
@@ -437,7 +443,8 @@ public sealed class StoreNode : IAsyncDisposable
         }
         catch (Exception e) when (MemoryShortage.IsCauseOf(e))
         {
-            throw MemoryShortage.OfState(options.Memory, StateSize.Of(installed).MemoryBytes);
+            var size = StateSize.Of(installed);
+            throw MemoryShortage.OfState(options.Memory, size.MemoryBytes, size.FeatureLevel);
         }
     }
 
@@ -480,7 +487,7 @@ public sealed class StoreNode : IAsyncDisposable
         if (stopping.IsCancellationRequested)
             return;
         if (exception is OutOfMemoryException)
-            exception = MemoryShortage.OfProcess(options.Memory, Loop.View.ResidentBytes);
+            exception = MemoryShortage.OfProcess(options.Memory, Loop.View);
         var hasUserMessage =
             exception is StorageException or StateFormatException or InvariantException or BootException;
         RequestExit(new(NodeExit.CodeOf(exception), hasUserMessage ? exception.Message : exception.ToString()));

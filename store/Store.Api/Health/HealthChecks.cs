@@ -105,7 +105,7 @@ public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
         && StatePressure.IsFull(view)
         && !query["exclude"].Contains("NOSPACE")
         && !query.ContainsKey("serializable")
-            ? $"STATE LIMIT: delete keys and compact, or {MemoryBudget.AdviceFor(view.ResidentBytes)}"
+            ? $"STATE LIMIT: delete keys and compact, or {MemoryBudget.AdviceFor(view)}"
             : null;
 
     string? LeaderProblem(bool serializable)

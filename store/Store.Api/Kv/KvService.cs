@@ -57,7 +57,8 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     readonly FairLimiter memory = flow.Bytes.Responses;
     readonly LargeResponses large = new(identity, node, flow);
 
-    long MaxDeletedKeys => node.View.Cluster.FeatureLevel < FeatureLevels.LargeState ? options.Memory.DeletedKeys : 0;
+    long MaxDeletedKeys =>
+        node.View.Cluster.FeatureLevel < FeatureLevels.LargeState ? options.Memory.FirstLevel.DeletedKeys : 0;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RpcResult> RangeAsync(RangeRequest request, RpcCall call)

@@ -74,7 +74,7 @@ public sealed class MaintenanceService(
         else if (stateError == StoreError.MemberReplaying)
             response.Errors.Add(StatusMapping.ToStatus(stateError).Detail);
         if (response.IsMemoryFull && call.Tenant is null)
-            response.NeededMemoryBudget = MemoryBudget.For(view.ResidentBytes).Bytes;
+            response.NeededMemoryBudget = MemoryBudget.For(view).Bytes;
         if (response.IsMemoryFull)
             response.Errors.Add(StatusMapping.ToStatus(StoreError.StateMemoryFull).Detail);
         response.Alarms.AddRange(node.Alarms);

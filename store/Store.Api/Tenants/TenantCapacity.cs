@@ -56,8 +56,9 @@ public sealed class TenantCapacity(INode node, ApiOptions options)
     {
         var view = node.View;
         var needed = view.ResidentBytes - view.HistoryBytes + growthBytes;
+        var advice = MemoryBudget.AdviceFor(needed, view.MemoryLevel);
         return growthBytes > 0 && needed >= StatePressure.MaxEntriesBytes(view.Limits.StateBytes)
-            ? Exhausted($"the restored keys do not fit into the cluster's memory; {MemoryBudget.AdviceFor(needed)}")
+            ? Exhausted($"the restored keys do not fit into the cluster's memory; {advice}")
             : null;
     }
 
@@ -69,7 +70,10 @@ public sealed class TenantCapacity(INode node, ApiOptions options)
         if (own <= allowance)
             return null;
         var others = view.ResidentBytes - view.HistoryBytes - view.UsageOf(tenant.Id).ResidentBytes;
-        var advice = MemoryBudget.AdviceFor(SharedCapacity.MemoryNeededFor(own, others, view.Auth.Tenants));
+        var advice = MemoryBudget.AdviceFor(
+            SharedCapacity.MemoryNeededFor(own, others, view.Auth.Tenants),
+            view.MemoryLevel
+        );
         return Exhausted(
             $"the snapshot's keys need {ByteSize.Format(own)} of memory, but the tenant's allowance is"
                 + $" {ByteSize.Format(allowance)}; {advice}"

@@ -37,7 +37,7 @@ public sealed class WatchService(
             options.WatchProgressInterval,
             WatchLimits.Default with
             {
-                MaxMatchBytes = options.Memory.Responses,
+                MaxMatchBytes = options.Memory.Work.Responses,
             },
             () => stream.IsAuthorized && !stream.IsOutdated()
         )
@@ -45,6 +45,7 @@ public sealed class WatchService(
             WatchLimit = new(call, node),
             ScanLimiter = flow.Scheduler.Scans.For(http),
             Memory = call.Connection?.Memory,
+            WatcherAccount = call.Connection is { } connection ? flow.Watchers.Open(connection.Memory) : null,
             CurrentKeyspace = () => KeyspaceOf(node.View, call.Tenant?.Id ?? 0),
         };
         stream.Authorization?.FenceChanged = session.Wake;

@@ -36,7 +36,6 @@ sealed class WatchSession : IDisposable
     readonly List<Action<WatchStream>> requests = new(1);
     readonly List<WatchReply> responses = new(1);
     ITimer? progressTimer;
-    long chargedBytes;
     volatile bool progressDue;
 
     /// <summary>The <see cref="Tenant.Since"/> value under which the current watchers were created.</summary>
@@ -78,10 +77,11 @@ sealed class WatchSession : IDisposable
     /// </summary>
     public ClientLimiter ScanLimiter { get; init; }
 
-    /// <summary>
-    /// The memory account that is charged for watchers and queued requests, or <c>null</c> for no limit.
-    /// </summary>
+    /// <summary>The memory account that is charged for queued requests, or <c>null</c> for no limit.</summary>
     public ConnectionMemory? Memory { get; init; }
+
+    /// <summary>The account of the watchers, which charges <see cref="Memory"/> for what it cannot borrow.</summary>
+    public WatcherMemory.Account? WatcherAccount { get; init; }
 
     /// <summary>
     /// Returns whether the client's keyspace serves watches, and the current definition of its tenant if it has one.
@@ -215,8 +215,7 @@ sealed class WatchSession : IDisposable
 
     void ChargeWatchers()
     {
-        Memory?.Add(stream.WatcherBytes - chargedBytes);
-        chargedBytes = stream.WatcherBytes;
+        WatcherAccount?.Resize(stream.WatcherBytes);
         WatchLimit?.Count(stream.WatcherCount);
     }
 

@@ -27,7 +27,7 @@ public sealed class HistoryContextFactory(
     ApiOptions options
 )
 {
-    int PageBytes => (int)Math.Min(options.Memory.ResponsesPerClient, HistoryReader.MaxPageBytes);
+    int PageBytes => (int)Math.Min(options.Memory.Work.ResponsesPerClient, HistoryReader.MaxPageBytes);
 
     /// <summary>Returns the memory in bytes that is needed to read a range page by page.</summary>
     public long PageBytesOf(ByteString rangeEnd) => rangeEnd.IsEmpty ? 0 : PageBytes;

@@ -155,7 +155,7 @@ public sealed class KeyUndoWriter(
         if (view.Cluster.FeatureLevel < FeatureLevels.LargeState)
         {
             RequireWithinLimit(plan.Bytes);
-            if (plan.Totals.Deleted > options.Memory.DeletedKeys)
+            if (plan.Totals.Deleted > options.Memory.FirstLevel.DeletedKeys)
                 throw StatusMapping.ToException(StoreError.TooManyDeletions);
         }
         KeyUndoCapacity.Check(view, plan, view.Auth.TenantOf(call.Credentials.User)).ThrowIfFailed();

@@ -21,7 +21,7 @@ namespace Store.Net.Connections;
 /// evict a connection of an address or tenant that has more than twice as many as its own address.</para>
 /// </remarks>
 /// <param name="maxBytes">
-/// The memory limit in bytes. Three quarters are reserved for open connections and one quarter for pending connections.
+/// The usual memory limit in bytes. A quarter is reserved for pending connections, and the rest is for open ones.
 /// </param>
 public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvider time, ILogger logger)
 {
@@ -80,6 +80,12 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
     /// </summary>
     public TimeSpan MaxPause { get; init; }
 
+    /// <summary>Returns the current memory limit, which may be above or below the usual one.</summary>
+    public Func<long> MemoryLimit { get; set; } = () => maxBytes;
+
+    /// <summary>The memory of the open and pending connections. It may be read without synchronization.</summary>
+    public long Bytes => Volatile.Read(ref openBytes) + (long)pending.Count * PendingBytes;
+
     /// <summary>The total number of connections accepted so far.</summary>
     public long Accepted => Volatile.Read(ref accepted);
 
@@ -104,6 +110,14 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
     {
         while (TryPause())
             await Task.Delay(PauseStep, time, cancellationToken);
+    }
+
+    /// <summary>Closes idle connections, and then those of the largest source, to fit a lowered limit.</summary>
+    public void CloseAboveLimit()
+    {
+        lock (gate)
+            while (openBytes > MaxOpenBytes && (FindIdle(ownCount: 0) ?? open.Largest?.Last!.Value) is { } victim)
+                Close(victim);
     }
 
     bool TryPause()
@@ -258,7 +272,7 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
     {
         while (slot.Waiting?.List is not null || slot.Open?.List is not null)
         {
-            if (openBytes + bytes <= maxBytes / 4 * 3 && open.Count + descriptors <= maxDescriptors * 3L / 4)
+            if (openBytes + bytes <= MaxOpenBytes && open.Count + descriptors <= maxDescriptors * 3L / 4)
                 return true;
             var own = open.CountOf(slot.Source);
             if ((FindIdle(own) ?? FindExcess(own)) is not { } victim)
@@ -294,8 +308,12 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
     ConnectionSlot? FindExcess(int ownCount) =>
         open.Largest is { } largest && largest.Count > 2 * ownCount + 1 ? largest.Last!.Value : null;
 
+    long MaxPendingBytes => Math.Min(maxBytes, MemoryLimit()) / 4;
+
+    long MaxOpenBytes => MemoryLimit() - MaxPendingBytes;
+
     bool HasPendingCapacity =>
-        (pending.Count + 1L) * PendingBytes <= maxBytes / 4 && open.Count + pending.Count < maxDescriptors;
+        (pending.Count + 1L) * PendingBytes <= MaxPendingBytes && open.Count + pending.Count < maxDescriptors;
 
     void Close(ConnectionSlot slot)
     {
@@ -327,7 +345,14 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
         if (!warnings.TryAcquire())
             return;
         var busiest = (open.Count > pending.Count ? open : pending).Largest?.First!.Value.Source;
-        ConnectionLog.ConnectionLimitReached(logger, open.Count, pending.Count, maxBytes, maxDescriptors, $"{busiest}");
+        ConnectionLog.ConnectionLimitReached(
+            logger,
+            open.Count,
+            pending.Count,
+            MemoryLimit(),
+            maxDescriptors,
+            $"{busiest}"
+        );
     }
 
     /// <summary>

@@ -31,6 +31,8 @@ public sealed class ClientPorts(
     readonly List<SharedPort> http = [];
     readonly List<SharedPort> metrics = [];
 
+    public ConnectionLimit ClientLimit => clientLimit;
+
     public IReadOnlyList<SharedPort> Clients => clients;
 
     /// <summary>The ports that serve only HTTP. If any are configured, the client ports serve only gRPC.</summary>

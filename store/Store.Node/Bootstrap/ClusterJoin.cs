@@ -137,7 +137,7 @@ static class ClusterJoin
                 throw new BootException(problem, ExitCode.DataIncompatible);
             if (list is not null && FindSelf(list, options) is { } self)
             {
-                MemoryShortage.RequireRoomToJoin(options.Memory, list.StateBytes, list.StateLimit);
+                MemoryShortage.RequireRoomToJoin(options.Memory, list.StateBytes, list.StateLimit, list.FeatureLevel);
                 return (list.ClusterId, self.Id, list.Members);
             }
             await Task.Delay(PollInterval, time, cancellationToken);

@@ -1,5 +1,6 @@
 using Store.Node.Configuration;
 using Store.Node.Memory;
+using Store.Protocol.Replication;
 using Store.State.EtcdFormat;
 using Store.State.Links;
 using Store.State.Membership;
@@ -9,8 +10,15 @@ namespace Store.Node.Bootstrap;
 /// <summary>Checks data against the limits of a member that does not run yet.</summary>
 public static class MemberCapacity
 {
-    public static Capacity Of(MemberLimits limits) =>
-        new(limits.QuotaBytes, FreeDiskBytes: long.MaxValue) { MemoryAdvice = MemoryBudget.AdviceFor };
+    public static Capacity Of(MemberLimits limits, uint level) =>
+        new(limits.QuotaBytes, FreeDiskBytes: long.MaxValue)
+        {
+            MemoryAdvice = bytes => MemoryBudget.AdviceFor(bytes, level),
+        };
+
+    /// <summary>Returns why a member with these limits would soon reject writes, or <c>null</c>.</summary>
+    public static Problem? CheckWritable(MemberLimits limits, StateSize size) =>
+        Of(limits, size.FeatureLevel).CheckWritable(size, limits.At(size.FeatureLevel).StateBytes);
 
     /// <summary>Returns options with which a restore throws unless the member would accept writes.</summary>
     /// <param name="knowsQuota">
@@ -20,9 +28,7 @@ public static class MemberCapacity
         options with
         {
             RequireRoom = size => RequireRoom(member, knowsQuota, size),
-            // A restore needs up to twice the memory per key that a member needs. Half of the ceiling is never below
-            // the state limit.
-            MaxIndexBytes = member.Limits.CeilingBytes / 2,
+            MaxIndexBytes = MaxIndexBytes(member),
         };
 
     /// <summary>Makes the check of <see cref="Limit"/> without restoring anything.</summary>
@@ -34,7 +40,7 @@ public static class MemberCapacity
         RestoreOptions options
     )
     {
-        var size = Measure(read, options);
+        var size = Measure(read, options, MaxIndexBytes(member));
         RequireRoom(member, knowsQuota, size);
         return size;
     }
@@ -44,11 +50,11 @@ public static class MemberCapacity
     /// </summary>
     public static string? DescribeNeeds(StateSize size)
     {
-        var budget = MemoryBudget.For(size.MemoryBytes);
+        var budget = MemoryBudget.For(size.MemoryBytes, size.FeatureLevel);
         List<string> needs = [];
         if (budget.Bytes > MemoryBudget.MinBytes)
             needs.Add($"a memory budget of at least {budget}");
-        if (Of(MemberLimits.None with { QuotaBytes = NodeOptions.DefaultQuotaBytes }).CheckQuota(size.DataBytes) is { })
+        if (new Capacity(NodeOptions.DefaultQuotaBytes, long.MaxValue).CheckQuota(size.DataBytes) is { })
             needs.Add($"--quota-backend-bytes above {size.DataBytes}");
         return needs is [] ? null : $"every member needs {string.Join(" and ", needs)}";
     }
@@ -56,15 +62,18 @@ public static class MemberCapacity
     static void RequireRoom(NodeOptions member, bool knowsQuota, StateSize size)
     {
         var limits = knowsQuota ? member.Limits : member.Limits with { QuotaBytes = 0 };
-        if (Of(limits).CheckWritable(size, limits.StateBytes) is { } problem)
+        if (CheckWritable(limits, size) is { } problem)
             throw new BootException($"nothing was restored, because the member would reject writes: {problem.Message}");
     }
 
-    static StateSize Measure(Func<string, IEnumerable<BackendPair>> read, RestoreOptions options)
+    /// <summary>A restore may need a second index. Half of the ceiling is never below the state limit.</summary>
+    static long MaxIndexBytes(NodeOptions member) => member.Limits.CeilingBytes / 2;
+
+    static StateSize Measure(Func<string, IEnumerable<BackendPair>> read, RestoreOptions options, long maxIndexBytes)
     {
         try
         {
-            return StateSize.Of(read, options.MarkCompacted);
+            return StateSize.Of(read, options.MarkCompacted, maxIndexBytes);
         }
         catch (BackendFormatException e)
         {

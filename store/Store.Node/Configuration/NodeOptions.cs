@@ -105,7 +105,7 @@ public record NodeOptions
 
     public TimeSpan ElectionTimeout => TimeSpan.FromMilliseconds(ElectionTimeoutMs);
 
-    public MemberLimits Limits => new(Memory.State, Memory.StateCeiling, Math.Max(0, QuotaBytes));
+    public MemberLimits Limits => Memory.LimitsWith(Math.Max(0, QuotaBytes));
 
     internal ReplicaOptions ToReplicaOptions(NodeId self)
     {
@@ -117,8 +117,8 @@ public record NodeOptions
                 Id = self,
                 ElectionTimeoutTicks = Math.Max(2, ElectionTimeoutMs / HeartbeatIntervalMs),
                 HeartbeatTicks = 1,
-                MaxUncommittedBytes = Memory.Log,
-                MaxInflightBytes = Memory.Inflight,
+                MaxUncommittedBytes = Memory.Work.Log,
+                MaxInflightBytes = Memory.Work.Inflight,
                 ReadsCompactedEntries = SnapshotCatchUpBytes > 0,
             },
             Incarnation = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
@@ -128,10 +128,10 @@ public record NodeOptions
             MaxLearners = MaxLearners,
             StrictReconfigCheck = StrictReconfigCheck,
             CatchUpEntries = (ulong)Math.Max(0, SnapshotCatchUpEntries),
-            MaxPendingBytes = Memory.Proposals + MaxRequestBytes,
-            LogMemoryBytes = Math.Min(Memory.Log, disk.LogBytes),
-            CatchUpBytes = Math.Min(Memory.CatchUpLog, disk.SegmentBytes),
-            LaggingFollowerLogBytes = Math.Min(Memory.LaggingMemberLog, disk.LogBytes / 2),
+            MaxPendingBytes = Memory.Work.Proposals + MaxRequestBytes,
+            LogMemoryBytes = Math.Min(Memory.Work.Log, disk.LogBytes),
+            CatchUpBytes = Math.Min(Memory.Work.CatchUpLog, disk.SegmentBytes),
+            LaggingFollowerLogBytes = Math.Min(Memory.Work.LaggingMemberLog, disk.LogBytes / 2),
         };
     }
 
@@ -143,11 +143,13 @@ public record NodeOptions
             SkippedEntries = SkippedEntries,
             RetainsHistory = HistoryRetention > TimeSpan.Zero,
             MaxResponseBytes = MaxReadResponseBytes,
-            MaxDeletedKeys = Memory.DeletedKeys,
+            MaxDeletedKeys = Memory.FirstLevel.DeletedKeys,
             MaxResidentBytes = Memory.State,
+            FirstLevelResidentBytes = Memory.FirstLevel.State,
+            NewClusterLevel = Protocol.FeatureLevels.Newest,
             CeilingBytes = Memory.StateCeiling,
-            ValueCacheBytes = Memory.Values,
-            EventTailBytes = Memory.Events,
+            ValueCacheBytes = Memory.Shared.Values.Usual,
+            EventTailBytes = Memory.Work.Events,
             MinLeaseTtlSeconds = (3 * ElectionTimeoutMs / 2 + 999) / 1000,
         };
 }

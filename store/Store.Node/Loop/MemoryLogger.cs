@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Store.Node.Memory;
+using Store.State.Membership;
 using Store.State.Quotas;
 using Store.State.Views;
 using Store.Telemetry.Logging;
@@ -8,19 +9,22 @@ using Store.Telemetry.Throttling;
 namespace Store.Node.Loop;
 
 /// <summary>Logs while the state is full, and when the state limit of the cluster changes.</summary>
-sealed partial class MemoryLogger(MemoryBudget budget, TimeProvider time, ILogger logger)
+sealed partial class MemoryLogger(MemberLimits limits, TimeProvider time, ILogger logger)
 {
     readonly TokenBucket fullLimiter = TokenBucket.OncePer(TimeSpan.FromMinutes(5), time);
-    long limit = budget.State;
+
+    /// <summary>The limit of another member that is in effect, or <c>null</c>.</summary>
+    long? foreignLimit;
 
     public void LogChanges(StateView view)
     {
         if (StatePressure.IsFull(view) && fullLimiter.TryAcquire())
-            Full(logger, MemoryBudget.AdviceFor(view.ResidentBytes));
-        if (view.Limits.StateBytes == limit)
+            Full(logger, MemoryBudget.AdviceFor(view));
+        var (limit, own) = (view.Limits.StateBytes, limits.At(view.MemoryLevel).StateBytes);
+        if (limit == (foreignLimit ?? own))
             return;
-        limit = view.Limits.StateBytes;
-        LimitChanged(logger, ByteSize.FormatBinary(limit), ByteSize.FormatBinary(budget.State));
+        foreignLimit = limit == own ? null : limit;
+        LimitChanged(logger, ByteSize.FormatBinary(limit), ByteSize.FormatBinary(own));
     }
 
     [LoggerMessage(

@@ -92,7 +92,7 @@ public sealed class ReplicaLoop : INode, IDisposable
         this.options = options;
         this.time = time;
         this.logger = logger;
-        inbox = new LoopInbox(MaxQueuedRequests, options.Memory.Proposals + options.MaxRequestBytes);
+        inbox = new LoopInbox(MaxQueuedRequests, options.Memory.Work.Proposals + options.MaxRequestBytes);
         view = new PublishedView(replica.State.View, options.RequestTimeout, time);
         status = new PublishedStatus(replica.Status, options.ElectionTimeout, time);
         condition = new PublishedCondition(logger);

@@ -1,10 +1,14 @@
+using Store.Protocol;
+using Store.State.Membership;
+using Store.State.Views;
 using Store.Storage;
 
 namespace Store.Node.Memory;
 
 /// <summary>
-/// Divides the memory of the process among its queues, logs, caches and buffers. All values are in bytes unless stated
-/// otherwise. See docs/design/memory.md for how each limit is enforced.
+/// Divides the memory of the process. <see cref="Runtime"/>, <see cref="Engine"/> and <see cref="Work"/> have fixed
+/// sizes. The rest is <see cref="Shared"/>, and the state may take half of what can be spared there. All values are in
+/// bytes. See docs/design/memory.md for how each limit is enforced.
 /// </summary>
 /// <param name="Bytes">
 /// The total budget, which is the value of --memory-budget. It defaults to the container's memory limit, or to the
@@ -33,19 +37,25 @@ public sealed record MemoryBudget(long Bytes, bool IsLimit = true)
     /// <summary>
     /// Returns the smallest budget, in round steps, that a state fills to at most 70%, above which an alert fires.
     /// </summary>
+    /// <param name="level">The feature level at which the state was measured.</param>
     /// <param name="logBytes">The size of a log that must be loaded together with the state.</param>
-    public static MemoryBudget For(long stateBytes, long logBytes = 0)
+    public static MemoryBudget For(long stateBytes, uint level, long logBytes = 0)
     {
         const long MaxBytes = 1L << 50;
         var budget = new MemoryBudget(MinBytes);
-        while (budget.Bytes < MaxBytes && (budget.State / 10 * 7 < stateBytes || budget.Heap / 2 < logBytes))
+        while (budget.Bytes < MaxBytes && (budget.StateAt(level) / 10 * 7 < stateBytes || budget.Heap / 2 < logBytes))
             budget = new MemoryBudget(budget.Bytes + (1L << (int)long.Log2(budget.Bytes)) / 4);
         return budget;
     }
 
+    public static MemoryBudget For(StateView view) => For(view.ResidentBytes, view.MemoryLevel);
+
     /// <summary>Returns the remedy for a cluster whose state needs this much memory.</summary>
-    public static string AdviceFor(long stateBytes) =>
-        $"raise the memory budget of every member (--memory-budget, or the memory limit) to at least {For(stateBytes)}";
+    public static string AdviceFor(long stateBytes, uint level) =>
+        "raise the memory budget of every member (--memory-budget, or the memory limit) to at least"
+        + $" {For(stateBytes, level)}";
+
+    public static string AdviceFor(StateView view) => AdviceFor(view.ResidentBytes, view.MemoryLevel);
 
     /// <summary>Returns the budget in the syntax of --memory-budget.</summary>
     public override string ToString() => Bytes % (1024 * MiB) == 0 ? $"{Bytes >> 30}GiB" : $"{Bytes >> 20}MiB";
@@ -69,136 +79,57 @@ public sealed record MemoryBudget(long Bytes, bool IsLimit = true)
     /// </summary>
     public long Runtime => 44 * MiB + Bytes / 64;
 
-    /// <summary>The size of the RocksDB block cache, including table indexes.</summary>
-    public long Blocks => CacheBasis / 32;
+    public EngineMemory Engine => new(CacheBasis);
+
+    /// <summary>The memory that the garbage collector's heap and the key index have together.</summary>
+    public long Heap => Bytes - Runtime - Engine.Total;
+
+    public WorkMemory Work => new(Heap, CacheBasis);
+
+    public SharedMemory Shared
+    {
+        get
+        {
+            var clients = Math.Min(Work.Size(20, 12), 1024 * MiB);
+            var connections = Math.Min(Work.Size(16, 6), 2048 * MiB);
+            var values = (CacheBasis - 160 * MiB) * 4 / 59;
+            return new SharedMemory(
+                Heap - Work.Total,
+                Clients: new Share(clients, Min: clients / 2),
+                Connections: new Share(connections, Min: Math.Min(Work.Size(4, 64), connections)),
+                Values: new Share(values, Min: Math.Max(values / 8, 2 * MiB))
+            );
+        }
+    }
 
     /// <summary>
-    /// Returns the number of files that RocksDB keeps open. It grows with the block cache, which holds their indexes.
-    /// Two engines must fit into the quarter of the file descriptors that connections cannot use.
+    /// The limit for the key index, leases, users and roles. Twice as much must fit, because a second version exists
+    /// while a snapshot is installed or a long read retains an old one, and because deletions add history. At all other
+    /// times, the other classes use that half.
     /// </summary>
-    public int OpenFiles(double descriptorLimit) => (int)Math.Max(512, Math.Min(Blocks >> 14, descriptorLimit / 10));
+    public long State => Shared.Spare / 2;
 
     /// <summary>
-    /// The size of one RocksDB memtable. There are two memtables of this size and two of half this size.
+    /// The size of the state at which the member stops, before an allocation fails on an arbitrary thread. Above twice
+    /// the limit, the state lives on idle queues, so that clients can still delete keys.
     /// </summary>
-    public long Memtable => Math.Min(CacheBasis / 64, 64 * MiB);
+    public long StateCeiling => 2 * State + Work.Total / 3;
 
-    /// <summary>
-    /// The total memory for RocksDB. It allows for two open engines during snapshot installation, and for flush and
-    /// compaction buffers.
-    /// </summary>
-    public long Engine => 2 * (Blocks + 3 * Memtable) + 8 * MiB;
-
-    /// <summary>
-    /// The hard limit of the managed heap. All of the memory shares that are defined below are part of the heap.
-    /// </summary>
-    public long Heap => Bytes - Runtime - Engine;
-
-    /// <summary>
-    /// The unassigned part of the heap, left for framework objects and for garbage between collections.
-    /// </summary>
-    public long Headroom => Share(32, 8);
-
-    /// <summary>
-    /// The size of the cache that holds the latest value of each key. Recent watch events can keep up to the same
-    /// amount of additional memory alive.
-    /// </summary>
-    public long Values => (CacheBasis - 160 * MiB) * 4 / 59;
-
-    /// <summary>The memory for recent events, from which watchers are served.</summary>
-    public long Events => CacheBasis / 128;
-
-    /// <summary>The memory for the in-memory Raft log.</summary>
-    public long Log => Math.Min(Share(16, 16), 1024 * MiB);
-
-    /// <summary>
-    /// The part of <see cref="Log"/> retained for members that are far behind or are receiving a snapshot.
-    /// </summary>
-    public long LaggingMemberLog => Log / 8 * 5;
-
-    /// <summary>The part of <see cref="Log"/> retained for members that were briefly unreachable.</summary>
-    public long CatchUpLog => Math.Min(Log / 2, 32 * MiB);
-
-    /// <summary>
-    /// The size of one WAL segment. After a restart, the in-memory log can be up to one segment larger than it was
-    /// before.
-    /// </summary>
-    public int WalSegment => (int)(Math.Min(CacheBasis / 32 / MiB, 64) * MiB);
-
-    /// <summary>The memory for the requests, streams, watchers and HTTP/2 buffers of all clients.</summary>
-    public long Clients => Math.Min(Share(20, 12), 1024 * MiB);
-
-    /// <summary>The memory for this member's pending proposals, which later become part of <see cref="Log"/>.</summary>
-    public long Proposals => Math.Min(Clients / 4, 64 * MiB);
-
-    /// <summary>The memory for one client's large responses, unless --max-read-response-bytes is set.</summary>
-    public long ResponsesPerClient => Math.Min(Share(4, 64), 128 * MiB);
-
-    /// <summary>The maximum number of snapshots and backups that can be streamed to clients concurrently.</summary>
-    public int Snapshots => (int)Math.Clamp(ResponsesPerClient / (8 * MiB), 3, 16);
-
-    /// <summary>The largest snapshot or backup that is buffered in memory. Larger ones are read twice.</summary>
-    public int SnapshotBuffer => (int)Math.Min(ResponsesPerClient / 4, 16 * MiB);
-
-    /// <summary>The memory for the large responses, watch events, JSON messages and snapshots of all clients.</summary>
-    public long Responses => ResponsesPerClient * 11 / 2 + Snapshots * SnapshotBuffer;
-
-    /// <summary>The memory for client connections, including their socket and TLS buffers.</summary>
-    public long Connections => Math.Min(Share(16, 6), 2048 * MiB);
+    public FirstLevelLimits FirstLevel => new(this);
 
     /// <summary>The size of the read-ahead buffer of one client socket.</summary>
-    public long SocketBuffer => Math.Clamp(Connections / 1024, 32 << 10, MiB);
-
-    /// <summary>The memory for messages to and from other members.</summary>
-    public long Peers => Math.Min(Share(6, 32), 256 * MiB);
-
-    /// <summary>The limit on unacknowledged appends to one follower.</summary>
-    public long Inflight => Math.Min(Peers / 8, 8 * MiB);
-
-    /// <summary>
-    /// The limit on data queued for one peer connection. Flow control normally keeps the queue far smaller.
-    /// </summary>
-    public long PeerOutbox => Peers + Proposals;
-
-    /// <summary>The memory for audit events that are waiting to be written.</summary>
-    public long AuditQueue => Math.Min(Share(1, 128), 16 * MiB);
-
-    /// <summary>The memory for the audit log queue and the 1 MiB server log queue. Both are double-buffered.</summary>
-    public long Diagnostics => 2 * (AuditQueue + MiB);
-
-    /// <summary>The memory for simple authentication tokens.</summary>
-    public long Tokens => Heap / 160;
-
-    /// <summary>
-    /// The memory for the key index, leases, users and roles, which is half of the heap that remains after all other
-    /// shares. The other half is reserved for a second version of this state. A second version exists while a snapshot
-    /// is installed, while a long read retains an old version, or while a command deletes many keys.
-    /// </summary>
-    public long State =>
-        (Heap - Headroom - 2 * Values - Events - Log - Clients - Responses - Connections - Peers - Diagnostics - Tokens)
-        / 2;
-
-    /// <summary>
-    /// The size of the state at which the member stops, before an allocation fails on an arbitrary thread. Between
-    /// <see cref="State"/> and this size, the state lives on other shares, so that clients can still delete keys.
-    /// </summary>
-    public long StateCeiling => Math.Max(Heap / 2, 2 * State);
-
-    /// <summary>
-    /// The maximum number of keys that one command may delete. Each key needs a tombstone and an event.
-    /// </summary>
-    public long DeletedKeys => Math.Max(State / 384, 50_000);
+    public long SocketBuffer => Math.Clamp(Shared.Connections.Usual / 1024, 32 << 10, MiB);
 
     /// <summary>
     /// The highest allowed value of --max-request-bytes. A request is copied several times before it reaches the disk.
     /// </summary>
     public long RequestBytes => Bytes / 48;
 
-    /// <summary>
-    /// Returns the size of a share of the heap. Each share gets <paramref name="minMiB"/> MiB, plus a fraction of the
-    /// heap that exceeds the minimum heap size.
-    /// </summary>
-    long Share(long minMiB, int divisor) => minMiB * MiB + (Heap - 160 * MiB) / divisor;
+    public long StateAt(uint level) => level < FeatureLevels.LargeState ? FirstLevel.State : State;
+
+    /// <param name="quotaBytes">The storage quota, or 0 for none.</param>
+    public MemberLimits LimitsWith(long quotaBytes) =>
+        new(State, StateCeiling, quotaBytes) { FirstLevelStateBytes = FirstLevel.State };
 
     static long MachineBytes() => LibC.Sysconf(LibC.PhysicalPages) * Environment.SystemPageSize;
 }

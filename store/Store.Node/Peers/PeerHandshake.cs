@@ -209,15 +209,18 @@ public static class PeerHeaders
 
     /// <summary>Returns the optional header with a member's limits, which version 0.1.0 ignores.</summary>
     public static (string, string)[] Announce(MemberLimits? limits) =>
-        limits is null ? [] : [(Limits, $"{limits.StateBytes:x}-{limits.CeilingBytes:x}-{limits.QuotaBytes:x}")];
+        limits is var (state, ceiling, quota)
+            ? [(Limits, $"{state:x}-{ceiling:x}-{quota:x}-{limits.FirstLevelStateBytes:x}")]
+            : [];
 
     /// <summary>Returns <c>null</c> if the header is missing, or has limits that no member can have.</summary>
     public static MemberLimits? ParseLimits(Func<string, string?> header) =>
         header(Limits)?.Split('-').Select(ParseHex).ToList()
-            is [{ } state, <= MemberLimits.Unlimited and var ceiling, <= long.MaxValue and var quota, ..]
-        && state >= (ulong)new MemoryBudget(MemoryBudget.MinBytes).State
+            is [{ } state, <= MemberLimits.Unlimited and var ceiling, <= long.MaxValue and var quota, { } first, ..]
+        && first >= (ulong)new MemoryBudget(MemoryBudget.MinBytes).FirstLevel.State
+        && first <= state
         && state <= ceiling
-            ? new MemberLimits((long)state, (long)ceiling, (long)quota)
+            ? new MemberLimits((long)state, (long)ceiling, (long)quota) { FirstLevelStateBytes = (long)first }
             : null;
 
     public static string Hex(ulong number) => number.ToString("x", CultureInfo.InvariantCulture);

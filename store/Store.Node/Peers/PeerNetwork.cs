@@ -64,7 +64,7 @@ sealed class PeerNetwork : IAsyncDisposable
     /// <summary>
     /// The maximum number of bytes queued for one peer. The connection is closed if the limit is exceeded.
     /// </summary>
-    public long MaxOutboxBytes { get; init; } = MemoryBudget.Default.PeerOutbox;
+    public long MaxOutboxBytes { get; init; } = MemoryBudget.Default.Work.PeerOutbox;
 
     /// <inheritdoc cref="PeerDialer.Limits"/>
     public MemberLimits? Limits

@@ -27,9 +27,9 @@ static class StorageOptions
                 StorageMetrics.CorruptionsDetected.Add();
                 PersistenceLog.StateCorrupt(logger, problem);
             },
-            BlockCacheBytes = options.Memory.Blocks,
-            OpenFiles = options.Memory.OpenFiles(ProcessMetrics.FileLimit),
-            MemtableBytes = options.Memory.Memtable,
+            BlockCacheBytes = options.Memory.Engine.Blocks,
+            OpenFiles = options.Memory.Engine.OpenFiles(ProcessMetrics.FileLimit),
+            MemtableBytes = options.Memory.Engine.Memtable,
             Committed = duration => StorageMetrics.BackendCommitSeconds.Record(duration.TotalSeconds),
             Flushed = duration => StorageMetrics.SnapshotFsyncSeconds.Record(duration.TotalSeconds),
         };
@@ -37,8 +37,8 @@ static class StorageOptions
     public static WalOptions Wal(NodeOptions options, ILogger logger) =>
         new()
         {
-            SegmentBytes = options.Memory.WalSegment,
-            MaxHeldSegments = (int)(options.Memory.Bytes / 8 / options.Memory.WalSegment),
+            SegmentBytes = options.Memory.Engine.WalSegment,
+            MaxHeldSegments = (int)(options.Memory.Bytes / 8 / options.Memory.Engine.WalSegment),
             Sync = !options.UnsafeNoSync,
             Synced = duration =>
             {

@@ -29,7 +29,11 @@ public sealed class NodeTarget(
 
     public StateView View => node.View;
 
-    public Capacity Capacity => new(View.Limits.QuotaBytes, freeDiskBytes()) { MemoryAdvice = MemoryBudget.AdviceFor };
+    public Capacity Capacity =>
+        new(View.Limits.QuotaBytes, freeDiskBytes())
+        {
+            MemoryAdvice = bytes => MemoryBudget.AdviceFor(bytes, View.MemoryLevel),
+        };
 
     /// <summary>The size limit of a batch, which leaves room for the other fields of its command.</summary>
     public int MaxBatchBytes => Math.Min(MaxBytes, options.MaxRequestBytes / 2);

@@ -18,7 +18,7 @@ namespace Store.Rpc.Audit;
 /// </remarks>
 public sealed class AuditLog(AuditLevel level, LogOutput target, TimeProvider time, MemoryBudget memory) : IDisposable
 {
-    readonly QueuedOutput output = new(target, (int)memory.AuditQueue, AuditMetrics.Dropped, dropped =>
+    readonly QueuedOutput output = new(target, (int)memory.Work.AuditQueue, AuditMetrics.Dropped, dropped =>
         Encoding.UTF8.GetBytes($"{{\"time\":\"{time.GetUtcNow():O}\",\"dropped\":{dropped}}}\n")
     );
 

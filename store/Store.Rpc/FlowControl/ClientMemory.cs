@@ -44,6 +44,8 @@ public sealed class ClientMemory(long maxBytes)
     /// <summary>The number of clients that are charged for any memory.</summary>
     int holders;
 
+    long limit = maxBytes;
+
     public long Bytes => Volatile.Read(ref bytes);
 
     public StreamBufferPool Blocks { get; } = new(retainedBytes: Math.Min(maxBytes / 8, 32 << 20));
@@ -52,9 +54,20 @@ public sealed class ClientMemory(long maxBytes)
     public bool IsFull => Bytes > SharedBytes;
 
     /// <summary>Whether so much is free that responses may use more than they need, in order to be faster.</summary>
-    public bool HasSpare => Bytes < maxBytes / 4;
+    public bool HasSpare => Bytes < Volatile.Read(ref limit) / 4;
 
-    long SharedBytes => maxBytes / 8 * 7;
+    long SharedBytes => Volatile.Read(ref limit) / 8 * 7;
+
+    /// <summary>Changes the limit, and closes connections if the total exceeds it.</summary>
+    public void SetLimit(long limitBytes)
+    {
+        lock (gate)
+        {
+            Volatile.Write(ref limit, limitBytes);
+            if (openBytes > limit)
+                Shed();
+        }
+    }
 
     /// <summary>Returns whether the client of a connection is below its threshold.</summary>
     /// <remarks>
@@ -92,7 +105,7 @@ public sealed class ClientMemory(long maxBytes)
         lock (gate)
         {
             Refresh(connection);
-            if (openBytes > maxBytes)
+            if (openBytes > limit)
                 Shed();
         }
     }

@@ -10,7 +10,7 @@ public sealed class FlowController
 {
     public FlowController(FlowControlOptions options, MemoryBudget budget, long responseBytes, TimeProvider time)
     {
-        var requestBytes = Math.Min(responseBytes, budget.Proposals);
+        var requestBytes = Math.Min(responseBytes, budget.Work.Proposals);
         Scheduler = new Scheduler(options, budget, MayBeTenant, time);
         Tenants = new TenantShares(time);
         Bytes = new ByteLimiter(
@@ -19,10 +19,13 @@ public sealed class FlowController
             Events: Pool(responseBytes, total: responseBytes * 2),
             Json: Pool(responseBytes, total: responseBytes * 2)
         );
-        Snapshots = new FairLimiter(new FairLimits(Math.Min(4, budget.Snapshots - 1), budget.Snapshots), time);
-        Memory = new(budget.Clients);
+        Snapshots = new FairLimiter(
+            new FairLimits(Math.Min(4, budget.Work.Snapshots - 1), budget.Work.Snapshots),
+            time
+        );
+        Memory = new(budget.Shared.Clients.Usual);
         PinnedViews = new(budget.State);
-        SnapshotBufferBytes = budget.SnapshotBuffer;
+        SnapshotBufferBytes = budget.Work.SnapshotBuffer;
         SendTimeout = new(options.ClientIoTimeout, time);
         EventSendTimeout = SendTimeout.WhileContended(Bytes.Events);
         JsonSendTimeout = SendTimeout.WhileContended(Bytes.Json);
@@ -52,9 +55,11 @@ public sealed class FlowController
     /// </summary>
     public ClientMemory Memory { get; }
 
+    public WatcherMemory Watchers { get; } = new();
+
     public PinnedViewLimit PinnedViews { get; }
 
-    /// <inheritdoc cref="MemoryBudget.SnapshotBuffer"/>
+    /// <inheritdoc cref="WorkMemory.SnapshotBuffer"/>
     public int SnapshotBufferBytes { get; }
 
     public SendTimeout SendTimeout { get; }

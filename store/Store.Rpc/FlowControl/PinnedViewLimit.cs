@@ -13,22 +13,30 @@ namespace Store.Rpc.FlowControl;
 /// never uses more than one full copy of the index.
 /// </summary>
 /// <remarks>
-/// The limit is checked when a read starts, because only a new read can pin an additional version. The oldest read is
-/// never aborted, because a backup must be able to finish and the limit always allows one copy of the index. Among the
-/// other reads, the client that has the most loses its oldest.
+/// The limit is checked when a read starts, and periodically. The oldest read is never aborted, because a backup must
+/// be able to finish and the limit always allows one copy of the index. Among the other reads, the client that has the
+/// most loses its oldest.
 /// </remarks>
 public sealed class PinnedViewLimit(long maxBytes)
 {
-    /// <summary>
-    /// The estimated memory that each write adds to a pinned version, in bytes. A write replaces the index leaf that
-    /// contains its key and also causes other leaves to be repacked.
-    /// </summary>
-    const long BytesPerChange = 1 << 10;
-
     static readonly TimeSpan PublicationDelay = TimeSpan.FromMilliseconds(1);
 
     readonly Lock gate = new();
     readonly List<Read> reads = [];
+
+    /// <summary>
+    /// Returns the real size of all old versions. What single reads retain is only known as an upper bound, so none is
+    /// aborted while this size is well below the limit.
+    /// </summary>
+    public Func<long> RetainedBytes { get; set; } = static () => long.MaxValue;
+
+    /// <summary>Aborts reads if the writes up to the given view have made them exceed the limit.</summary>
+    public void Enforce(StateView latest)
+    {
+        lock (gate)
+            if (reads is [.., var newest])
+                AbortAboveLimit(reads.Count, Math.Max(latest.ReplacedIndexBytes, newest.Replaced));
+    }
 
     /// <summary>
     /// Pins the latest published view. The caller must dispose of the view before the request completes.
@@ -64,7 +72,7 @@ public sealed class PinnedViewLimit(long maxBytes)
             (long, long) PinNewest()
             {
                 view = node.View.Pin();
-                return (view.View.RowsIndexed, view.View.ResidentBytes);
+                return (view.View.ReplacedIndexBytes, view.View.IndexBytes);
             }
         }
         throw StatusMapping.ToException(StoreError.Timeout);
@@ -79,39 +87,44 @@ public sealed class PinnedViewLimit(long maxBytes)
     /// <param name="abort">
     /// A callback that aborts the read. It is not called after the returned object has been disposed.
     /// </param>
-    internal IDisposable Add(Func<(long Changes, long ResidentBytes)> pin, Action abort, Client? client = null)
+    internal IDisposable Add(Func<(long ReplacedBytes, long IndexBytes)> pin, Action abort, Client? client = null)
     {
         lock (gate)
         {
-            var (changes, residentBytes) = pin();
-            var read = new Read(this, changes, residentBytes, abort) { Client = client };
+            var (replaced, bytes) = pin();
+            var read = new Read(this, replaced, bytes, abort) { Client = client };
             reads.Add(read);
-            while (reads.Count > 2 && reads.Zip(reads.Skip(1), Retained).Sum() > maxBytes)
-            {
-                var aborted = reads[1..^1].GroupBy(each => each.Client).MaxBy(group => group.Count())!.First();
-                reads.Remove(aborted);
-                FlowControlMetrics.ResponsesAborted.Add();
-                aborted.Abort();
-            }
+            AbortAboveLimit(reads.Count - 1, replaced);
             return read;
         }
     }
 
-    /// <summary>
-    /// Estimates the number of bytes that the older index version does not share with the next version. The change
-    /// counter can decrease between versions, because it restarts when a snapshot is installed.
-    /// </summary>
-    static long Retained(Read older, Read next)
+    /// <param name="count">The number of reads, from the oldest, that may retain anything.</param>
+    /// <param name="replaced">The <see cref="StateView.ReplacedIndexBytes"/> of the version after them.</param>
+    void AbortAboveLimit(int count, long replaced)
     {
-        var changed = next.Changes < older.Changes ? older.Bytes : (next.Changes - older.Changes) * BytesPerChange;
-        return Math.Min(older.Bytes, changed + Math.Max(0, older.Bytes - next.Bytes));
+        if (RetainedBytes() < maxBytes / 4 * 3)
+            return;
+        for (; count > 1 && Enumerable.Range(0, count).Sum(Retained) > maxBytes; count--)
+        {
+            var aborted = reads[1..count].GroupBy(each => each.Client).MaxBy(group => group.Count())!.First();
+            reads.Remove(aborted);
+            FlowControlMetrics.ResponsesAborted.Add();
+            aborted.Abort();
+        }
+
+        // The counter can decrease between versions, because it restarts when a snapshot is installed.
+        long Retained(int at) =>
+            (at + 1 < count ? reads[at + 1].Replaced : replaced) - reads[at].Replaced is >= 0 and var between
+                ? Math.Min(reads[at].Bytes, between)
+                : reads[at].Bytes;
     }
 
-    sealed class Read(PinnedViewLimit owner, long changes, long bytes, Action abort) : IDisposable
+    sealed class Read(PinnedViewLimit owner, long replaced, long bytes, Action abort) : IDisposable
     {
         public Client? Client { get; init; }
 
-        public long Changes => changes;
+        public long Replaced => replaced;
 
         public long Bytes => bytes;
 

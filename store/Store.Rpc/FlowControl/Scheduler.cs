@@ -20,7 +20,7 @@ public sealed class Scheduler
 
     public Scheduler(FlowControlOptions options, MemoryBudget budget, Func<Client, bool> preempts, TimeProvider time)
     {
-        var total = budget.Proposals / SeatBytes;
+        var total = budget.Work.Proposals / SeatBytes;
         var shared = Math.Min(SeatsPerCpu * Math.Max(2, Environment.ProcessorCount), total / 2);
         var seats = new FairLimits(shared, total)
         {

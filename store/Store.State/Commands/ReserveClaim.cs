@@ -50,7 +50,7 @@ readonly record struct ReserveClaim(long Bytes, int Quarters)
     static bool IsTiny(PutRequest put) => put.Lease == 0 && put.Key.Length + put.Value.Length <= MaxCoordinationBytes;
 
     static bool IsWrittenFrequently(MvccStore store, ReadOnlySpan<byte> key) =>
-        store.Find(key)?.OlderAfter(store.Points.At(key)).Count >= FrequentRevisions;
+        store.Find(key)?.OlderCountAfter(store.Points.At(key)) >= FrequentRevisions;
 
     static IEnumerable<PutRequest> PutsOf(TxnRequest? txn) =>
         txn is null

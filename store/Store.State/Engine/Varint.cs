@@ -21,6 +21,20 @@ public static class Varint
     /// <summary>Writes a number and advances the buffer past it.</summary>
     public static void Write(scoped ref Span<byte> buffer, ulong number) => buffer = buffer[Write(buffer, number)..];
 
+    /// <summary>Reads a number that this program has written, and advances the offset past it.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static long ReadTrusted(ReadOnlySpan<byte> bytes, scoped ref int offset)
+    {
+        long part = bytes[offset++];
+        var number = part & 0x7f;
+        for (var shift = 7; part >= 0x80; shift += 7)
+        {
+            part = bytes[offset++];
+            number |= (part & 0x7f) << shift;
+        }
+        return number;
+    }
+
     /// <summary>
     /// Tries to read a number. Returns <c>false</c> if the input is truncated or the number exceeds 64 bits.
     /// </summary>

@@ -107,7 +107,7 @@ public static class EtcdBackend
     {
         var reader = view.Reader;
         var compacted = after == Revision.None ? reader.Compacted.Highest : RevisionMap.Never;
-        var surviving = new SurvivingRows(reader.Root, compacted);
+        using var surviving = new SurvivingRows(reader.Root, compacted);
         var key = new byte[BackendKeys.MaxRevisionBytes];
         foreach (var (id, row) in view.Rows(after))
         {

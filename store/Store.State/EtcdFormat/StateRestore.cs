@@ -56,7 +56,7 @@ public sealed record RestoreOptions(long BumpRevision, bool MarkCompacted)
     public Action<StateSize>? RequireRoom { get; init; }
 
     /// <summary>
-    /// The <see cref="StateSize.MemoryBytes"/> above which the restore stops writing and only measures the remaining
+    /// The memory of the key index above which the restore stops writing, and from then on only measures the remaining
     /// rows. It then fails with <see cref="StateTooLargeException"/>, unless <see cref="RequireRoom"/> throws first.
     /// </summary>
     public long MaxIndexBytes { get; init; } = long.MaxValue;
@@ -106,6 +106,9 @@ public sealed class StateRestore
     readonly IKeyValueEngine engine;
     readonly RestoredTenants tenants;
     readonly IndexBuilder keys;
+
+    /// <summary>Without tenants, it does not matter which key a lease belongs to.</summary>
+    readonly KeyRanks? ranks;
     readonly AppliedBatch batch = new();
     readonly ArrayBufferWriter<byte> rowBuffer = new();
     ReplicationRecord lineage = new();
@@ -123,6 +126,7 @@ public sealed class StateRestore
         this.tenants = tenants;
         this.compacted = compacted;
         keys = new IndexBuilder(HistoryStart(options));
+        ranks = FormerLeases(options) is not null && tenants.Auth.Tenants.IsInUse ? new KeyRanks() : null;
     }
 
     /// <summary>Restores a backend into an engine.</summary>
@@ -140,20 +144,17 @@ public sealed class StateRestore
         var tenants = new RestoredTenants(read, options, compacted);
         var restore = new StateRestore(engine, tenants, options, compacted) { lineage = BackendRows.Replication(read) };
         restore.AddRows(read(BackendKeys.Key), options);
+        var level = StateSize.LevelOf(read);
         if (restore.overflow is { } sample)
-            restore.Refuse(sample.Total(leases: read(BackendKeys.Lease).Count()), options);
-        // The keys that a rollback brings back may have lost their leases.
-        var leases = restore.AddLeases(
-            read(BackendKeys.Lease),
-            options.FormerLeases ?? (tenants.Rollbacks > 0 ? [] : null)
-        );
+            restore.Refuse(sample.Total(leases: read(BackendKeys.Lease).Count(), restore.keys, level), options);
+        var leases = restore.AddLeases(read(BackendKeys.Lease), restore.FormerLeases(options));
         AuthRestore.Write(tenants.Auth, restore.batch);
         if (!options.MarkCompacted)
             foreach (var time in BackendRows.RevisionTimes(read(BackendKeys.Meta)))
                 restore.batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(time.Revision.Value), time.Encode());
         if (incarnations is not null)
             restore.batch.Writes.Put(Table.Meta, MetaKeys.FormerIncarnations, incarnations);
-        return restore.Finish(options, leases, featureLevel, isOwnSnapshot: incarnations is not null) with
+        return restore.Finish(options, leases, (featureLevel, level), isOwnSnapshot: incarnations is not null) with
         {
             DroppedAlarms = read(BackendKeys.Alarm).Count(),
             Tenants = tenants.Auth.Tenants.All.Length,
@@ -163,6 +164,10 @@ public sealed class StateRestore
     }
 
     long HistoryStart(RestoreOptions options) => options.MarkCompacted ? long.MaxValue : compacted;
+
+    /// <summary>The keys that a rollback brings back may have lost their leases.</summary>
+    IEnumerable<BackendPair>? FormerLeases(RestoreOptions options) =>
+        options.FormerLeases ?? (tenants.Rollbacks > 0 ? [] : null);
 
     void AddRows(IEnumerable<BackendPair> pairs, RestoreOptions options)
     {
@@ -175,7 +180,8 @@ public sealed class StateRestore
     /// <summary>The keys need their peak memory during a restore, even if later rows delete them.</summary>
     void Refuse(StateSize final, RestoreOptions options)
     {
-        options.RequireRoom?.Invoke(final with { MemoryBytes = Math.Max(final.MemoryBytes, keys.ResidentBytes) });
+        var peak = keys.Memory.ChargeAt(final.FeatureLevel);
+        options.RequireRoom?.Invoke(final with { MemoryBytes = Math.Max(final.MemoryBytes, peak) });
         throw new StateTooLargeException();
     }
 
@@ -196,7 +202,7 @@ public sealed class StateRestore
         }
         Put(loader, id, fields, tombstone);
         rows++;
-        if (keys.ResidentBytes <= options.MaxIndexBytes)
+        if (keys.Memory.CountedBytes <= options.MaxIndexBytes)
             return;
         overflow = new StateSize.KeySample(HistoryStart(options));
         keys.ForEach(overflow.AddIndexed);
@@ -224,6 +230,7 @@ public sealed class StateRestore
     void Put(ITableLoader loader, RowId id, in KeyValueFields fields, bool tombstone)
     {
         var previous = keys.Add(fields.Key, MvccStore.ChangeOf(id, fields, tombstone));
+        ranks?.OnChanged(fields.Key, wasLive: previous is not null, isLive: !tombstone);
         Span<byte> key = stackalloc byte[Row.KeyBytes];
         Row.WriteKey(key, id);
         var size = Row.Size(fields);
@@ -244,11 +251,10 @@ public sealed class StateRestore
         var leases = pairs.Select(BackendRows.Lease).ToDictionary(lease => lease.Id);
         if (former is not null)
         {
-            var missing = new HashSet<LeaseId>();
-            foreach (var (id, key) in keys.FirstKeysOfLeases().Select(each => (new LeaseId(each.Lease), each.Key)))
-                if (!leases.ContainsKey(id) && missing.Add(id))
-                    leases[id] = LostLease(id, key);
-            foreach (var lease in former.Select(BackendRows.Lease).Where(lease => missing.Contains(lease.Id)))
+            var missing = FirstKeysOfLeases(id => !leases.ContainsKey(id));
+            foreach (var (id, key) in missing)
+                leases[id] = LostLease(id, key);
+            foreach (var lease in former.Select(BackendRows.Lease).Where(lease => missing.ContainsKey(lease.Id)))
                 leases[lease.Id] = lease;
         }
         foreach (var lease in leases.Values.OrderBy(lease => lease.Id.Value))
@@ -259,10 +265,26 @@ public sealed class StateRestore
         return leases.Count;
     }
 
+    /// <summary>Returns the selected leases of the live keys, each with its key of the lowest rank.</summary>
+    Dictionary<LeaseId, byte[]> FirstKeysOfLeases(Func<LeaseId, bool> selects)
+    {
+        Dictionary<LeaseId, byte[]> first = [];
+        keys.ForEach(entry =>
+        {
+            var id = new LeaseId(entry.Change.Lease);
+            if (id.IsNone || !selects(id))
+                return;
+            if (!first.TryGetValue(id, out var other) || ranks?[entry.Key] < ranks?[other])
+                first[id] = entry.Key;
+        });
+        return first;
+    }
+
     LeaseInfo LostLease(LeaseId id, byte[] key) =>
         new(id, RestoreOptions.LostLeaseSeconds, 0) { Tenant = tenants.Auth.Tenants.OwnerOf(key)?.Id ?? 0 };
 
-    RestoredState Finish(RestoreOptions options, int leases, uint featureLevel, bool isOwnSnapshot)
+    /// <param name="levels">The feature level of the snapshot, and the one whose limits will apply.</param>
+    RestoredState Finish(RestoreOptions options, int leases, (uint Stored, uint Limits) levels, bool isOwnSnapshot)
     {
         var snapshot = Math.Max(Math.Max(latest, compacted), options.IsPartial ? options.PartialRevision : 0);
         var floor = Math.Max(snapshot, options.AboveRevision);
@@ -280,10 +302,19 @@ public sealed class StateRestore
         // See MvccStore.DiscountHistory.
         if (options.MarkCompacted || tenants.Auth.Tenants.IsInUse)
             space = space with { CompactedBytes = space.SupersededBytes };
+        keys.RemoveDeleted(revision);
         var size = new StateSize(
-            ResidentCost.Total(keys.ResidentBytes, leases, authBytes: 0),
+            ResidentCost.ChargeAt(
+                levels.Limits,
+                StateSize.MemoryOf(keys).ChargeAt(levels.Limits),
+                leases,
+                authBytes: 0
+            ),
             space.Live + (long)leases * LeaseTable.Cost
-        );
+        )
+        {
+            FeatureLevel = levels.Limits,
+        };
         options.RequireRoom?.Invoke(size);
         batch.Writes.Put(
             Table.Meta,
@@ -295,7 +326,7 @@ public sealed class StateRestore
                     Compacted = compacted,
                     Space = space,
                     Hash = batch.Hash,
-                    FeatureLevel = featureLevel,
+                    FeatureLevel = levels.Stored,
                 }
             ).Encode()
         );

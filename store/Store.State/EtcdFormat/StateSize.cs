@@ -1,3 +1,4 @@
+using Store.Protocol;
 using Store.State.Engine;
 using Store.State.Leases;
 using Store.State.Mvcc;
@@ -9,26 +10,83 @@ namespace Store.State.EtcdFormat;
 /// <param name="DataBytes">See <see cref="Views.StateView.LiveBytes"/>.</param>
 public readonly record struct StateSize(long MemoryBytes, long DataBytes)
 {
+    /// <summary>The index that is enough to estimate how well the keys compress.</summary>
+    const long SampleIndexBytes = 16 << 20;
+
+    /// <summary>The level whose limits <see cref="MemoryBytes"/> counts toward.</summary>
+    public uint FeatureLevel { get; init; } = FeatureLevels.Newest;
+
     /// <summary>Measures the state that a restore of a backend would create.</summary>
-    /// <inheritdoc cref="StateRestore.Run" path="/param[@name='read']"/>
-    public static StateSize Of(Func<string, IEnumerable<BackendPair>> read, bool markCompacted)
+    /// <param name="read">Returns the pairs of a bucket in order.</param>
+    /// <param name="maxIndexBytes">The memory of the key index, beyond which the result is an estimate.</param>
+    public static StateSize Of(
+        Func<string, IEnumerable<BackendPair>> read,
+        bool markCompacted,
+        long maxIndexBytes = SampleIndexBytes
+    )
     {
-        var keys = new KeySample(markCompacted ? long.MaxValue : BackendRows.CompactedRevision(read));
+        var meter = new Meter(markCompacted ? long.MaxValue : BackendRows.CompactedRevision(read), maxIndexBytes);
         foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
             if (!value.IsEmpty)
-                keys.Add(id, BackendRows.Fields(id, tombstone, value.Span), tombstone);
-        return keys.Total(leases: read(BackendKeys.Lease).Count());
+                meter.Add(id, BackendRows.Fields(id, tombstone, value.Span), tombstone);
+        return meter.Total(leases: read(BackendKeys.Lease).Count(), LevelOf(read));
     }
 
     public static StateSize Of(IKeyValueEngine engine)
     {
-        var keys = new KeySample(StateMetadata.FromRow(engine.Get(Table.Meta, MetaKeys.Applied)).Compacted);
+        var stored = StateMetadata.FromRow(engine.Get(Table.Meta, MetaKeys.Applied));
+        var meter = new Meter(stored.Compacted, SampleIndexBytes);
         foreach (var (key, value) in engine.Scan(Table.Revisions, default, to: null))
         {
             var row = Row.Checked(value);
-            keys.Add(Row.ReadKey(key), Row.Fields(row), Row.IsTombstone(row));
+            meter.Add(Row.ReadKey(key), Row.Fields(row), Row.IsTombstone(row));
         }
-        return keys.Total(leases: engine.Scan(Table.Meta, MetaKeys.Leases, MetaKeys.EndOf(MetaKeys.Leases)).Count());
+        var leases = engine.Scan(Table.Meta, MetaKeys.Leases, MetaKeys.EndOf(MetaKeys.Leases)).Count();
+        return meter.Total(leases, stored.FeatureLevel);
+    }
+
+    /// <summary>A restored cluster keeps the level of its backup, but data from etcd starts a new cluster.</summary>
+    internal static uint LevelOf(Func<string, IEnumerable<BackendPair>> read) =>
+        BackendRows.Meta(read(BackendKeys.Meta)) is (_, not null, var level) ? level : FeatureLevels.Newest;
+
+    /// <summary>Returns the memory of an index together with the lease attachments of its keys.</summary>
+    internal static KeyMemory MemoryOf(IndexBuilder index)
+    {
+        var attachments = new LeaseKeys();
+        index.ForEach(entry =>
+        {
+            if (entry.Change.Lease != 0)
+                attachments.Add(entry.Change.Lease, entry.Key);
+        });
+        return index.Memory.WithAttachments(attachments.Bytes);
+    }
+
+    /// <summary>Samples all keys, and indexes the first ones.</summary>
+    sealed class Meter(long compacted, long maxIndexBytes)
+    {
+        readonly KeySample sample = new(compacted);
+        readonly IndexBuilder index = new(compacted);
+        bool isPartial;
+
+        public void Add(RowId id, in KeyValueFields fields, bool tombstone)
+        {
+            sample.Add(id, fields, tombstone);
+            isPartial = isPartial || index.Memory.CountedBytes > maxIndexBytes;
+            if (!isPartial)
+                index.Add(fields.Key, MvccStore.ChangeOf(id, fields, tombstone));
+        }
+
+        public StateSize Total(int leases, uint level)
+        {
+            index.RemoveDeleted(long.MaxValue);
+            var estimate = sample.Total(leases, index, level);
+            return isPartial
+                ? estimate
+                : estimate with
+                {
+                    MemoryBytes = ResidentCost.ChargeAt(level, MemoryOf(index).ChargeAt(level), leases, authBytes: 0),
+                };
+        }
     }
 
     /// <summary>
@@ -58,8 +116,9 @@ public readonly record struct StateSize(long MemoryBytes, long DataBytes)
         }
 
         /// <summary>Adds a key whose earlier changes were tracked elsewhere. Their data is not counted.</summary>
-        public void AddIndexed(ReadOnlySpan<byte> key, KeyChange change, int olderRevisions)
+        public void AddIndexed(KeyEntry entry)
         {
+            var (key, change, olderRevisions) = (entry.Key, entry.Change, entry.Older.Count);
             var hash = AppliedBatch.Fold(0, key);
             if (hash > MaxHash || (change.Tombstone && olderRevisions == 0))
                 return;
@@ -77,13 +136,19 @@ public readonly record struct StateSize(long MemoryBytes, long DataBytes)
                 keys.Remove(dropped);
         }
 
-        public StateSize Total(int leases)
+        /// <param name="part">Some of the keys, which show how much of their nominal memory is charged.</param>
+        public StateSize Total(int leases, IndexBuilder part, uint level)
         {
+            var measured = MemoryOf(part);
+            var ratio = (double)measured.ChargeAt(level) / Math.Max(1, measured.NominalBytes);
             var memory = keys.Values.Sum(key => key.Memory + (long)key.Revisions * ResidentCost.OlderRevision);
             return new StateSize(
-                ResidentCost.Total(memory << halvings, leases, authBytes: 0),
+                ResidentCost.ChargeAt(level, (long)((memory << halvings) * ratio), leases, authBytes: 0),
                 (keys.Values.Sum(key => key.Data) << halvings) + (long)leases * LeaseTable.Cost
-            );
+            )
+            {
+                FeatureLevel = level,
+            };
         }
     }
 

@@ -17,13 +17,13 @@ public static class TenantBackend
 
     /// <summary>
     /// Returns the buckets sorted by name. The rows are read lazily, so the view must stay pinned during enumeration.
-    /// Only the row IDs and the leases are kept in memory.
+    /// Only some row IDs and the leases are kept in memory.
     /// </summary>
     public static IReadOnlyList<BackendBucket> Buckets(PinnedView view, Tenant tenant)
     {
-        var live = new LiveRows(new((int)view.View.UsageOf(tenant.Id).Keys), new(SeededHash.Comparer));
+        var live = new UsedLeases(new(SeededHash.Comparer));
         IndexReader.Walk(view.Reader.Root, tenant.Keys.Range, long.MaxValue, descending: false, ref live);
-        live.Ids.Sort();
+        var rows = new OrderedRows(view.Reader.Root, tenant.Keys, (in entry) => entry.Tombstone ? null : entry.Id);
         // A key can have a lease that the tenant does not own if root wrote it, or if it predates a role tenant.
         var leases = view
             .Leases.Where(lease => lease.Tenant == tenant.Id || live.Leases.Contains(lease.Id.Value))
@@ -38,7 +38,7 @@ public static class TenantBackend
         [
             new(BackendKeys.Alarm, []),
             new(BackendKeys.Cluster, []),
-            new(BackendKeys.Key, Rows(view, tenant.Keyspace, live.Ids)),
+            new(BackendKeys.Key, Rows(view, tenant.Keyspace, rows.Ids())),
             new(BackendKeys.Lease, leases.Select(EtcdBackend.Lease)),
             new(BackendKeys.Members, []),
             new(BackendKeys.MembersRemoved, []),
@@ -46,7 +46,7 @@ public static class TenantBackend
         ];
     }
 
-    static IEnumerable<BackendPair> Rows(PinnedView view, Keyspace keyspace, List<RowId> ids)
+    static IEnumerable<BackendPair> Rows(PinnedView view, Keyspace keyspace, IEnumerable<RowId> ids)
     {
         foreach (var page in ids.Chunk(PageKeys))
         {
@@ -69,15 +69,12 @@ public static class TenantBackend
             new(BackendKeys.StorageVersion.ToArray(), Encoding.ASCII.GetBytes(EtcdBackend.StorageVersion)),
         ];
 
-    readonly record struct LiveRows(List<RowId> Ids, HashSet<long> Leases) : IEntryVisitor
+    readonly record struct UsedLeases(HashSet<long> Leases) : IEntryVisitor
     {
         public bool Visit(in KeyEntry entry)
         {
             if (!entry.Tombstone)
-            {
-                Ids.Add(entry.Id);
                 Leases.Add(entry.Change.Lease);
-            }
             return true;
         }
     }

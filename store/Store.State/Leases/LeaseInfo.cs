@@ -6,9 +6,10 @@ namespace Store.State.Leases;
 /// <summary>The replicated state of a lease. Only the leader tracks its expiration time.</summary>
 public sealed class LeaseInfo(LeaseId id, long grantedSeconds, long remainingSeconds)
 {
-    static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
+    const int KeysPerPage = 256;
 
-    SortedSet<byte[]>? keys;
+    /// <summary>The number of the lease's set in <see cref="Keys"/>, or zero until a key is attached.</summary>
+    long set;
 
     public LeaseId Id => id;
 
@@ -23,7 +24,7 @@ public sealed class LeaseInfo(LeaseId id, long grantedSeconds, long remainingSec
     /// </summary>
     public long RemainingSeconds { get; internal set; } = remainingSeconds;
 
-    public int KeyCount => keys?.Count ?? 0;
+    public int KeyCount { get; private set; }
 
     /// <summary>The total size of all attached keys, in bytes.</summary>
     public long KeyBytes { get; private set; }
@@ -32,32 +33,48 @@ public sealed class LeaseInfo(LeaseId id, long grantedSeconds, long remainingSec
     public IReadOnlyList<ReadOnlyMemory<byte>> KeysAfter(ReadOnlySpan<byte> key, int maxCount) =>
         [.. KeysFrom([.. key, 0], maxCount)];
 
+    /// <summary>Stores the attached keys. It is shared by the leases of a table.</summary>
+    internal LeaseKeys? Keys { get; set; }
+
     /// <summary>The smallest span that contains all attached keys, of which there must be at least one.</summary>
-    internal KeySpan Span => new(ByteString.CopyFrom(keys!.Min), ByteString.CopyFrom([.. keys.Max!, 0]));
+    internal KeySpan Span =>
+        new(
+            ByteString.CopyFrom(FirstFrom([])),
+            ByteString.CopyFrom([.. Keys!.Page(set, from: [], maxCount: 1, descending: true)[0], 0])
+        );
 
-    internal List<byte[]> KeysFrom(byte[] key, int maxCount) => From(key) is { } rest ? [.. rest.Take(maxCount)] : [];
-
-    /// <summary>Returns the first attached key that is greater than or equal to the given key.</summary>
-    internal byte[]? FirstFrom(byte[] key) => From(key)?.Min;
-
-    /// <summary>
-    /// The attached keys in sorted order. The collection is not copied, because it can contain millions of keys. The
-    /// caller must finish enumerating it before the next entry is applied.
-    /// </summary>
-    internal IReadOnlyCollection<byte[]> AttachedKeys => keys is null ? [] : keys;
-
-    SortedSet<byte[]>? From(byte[] key) =>
-        keys?.Max is { } last && KeyOrder.Compare(key, last) <= 0 ? keys.GetViewBetween(key, last) : null;
-
-    internal void Attach(byte[] key)
+    /// <summary>The attached keys in sorted order. They may be detached during the enumeration.</summary>
+    internal IEnumerable<byte[]> AttachedKeys
     {
-        if ((keys ??= new(KeyOrder)).Add(key))
-            KeyBytes += key.Length;
+        get
+        {
+            for (
+                var page = KeysFrom([], KeysPerPage);
+                page is [.., var last];
+                page = KeysFrom([.. last, 0], KeysPerPage)
+            )
+                foreach (var key in page)
+                    yield return key;
+        }
     }
 
-    internal void Detach(byte[] key)
+    internal List<byte[]> KeysFrom(byte[] key, int maxCount) => KeyCount == 0 ? [] : Keys!.Page(set, key, maxCount);
+
+    /// <summary>Returns the first attached key that is greater than or equal to the given key.</summary>
+    internal byte[]? FirstFrom(byte[] key) => KeysFrom(key, maxCount: 1).FirstOrDefault();
+
+    internal void Attach(ReadOnlySpan<byte> key)
     {
-        if (keys?.Remove(key) == true)
-            KeyBytes -= key.Length;
+        Keys ??= new LeaseKeys();
+        if (set == 0)
+            set = Keys.NewSet();
+        if (Keys.Add(set, key))
+            (KeyCount, KeyBytes) = (KeyCount + 1, KeyBytes + key.Length);
+    }
+
+    internal void Detach(ReadOnlySpan<byte> key)
+    {
+        if (KeyCount > 0 && Keys!.Remove(set, key))
+            (KeyCount, KeyBytes) = (KeyCount - 1, KeyBytes - key.Length);
     }
 }

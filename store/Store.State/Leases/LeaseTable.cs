@@ -25,6 +25,7 @@ sealed class LeaseTable(AppliedBatch batch)
     /// </summary>
     readonly SortedSet<Slot> leases = new(ById);
     readonly Dictionary<uint, SortedSet<LeaseId>> byTenant = [];
+    readonly LeaseKeys attachments = new();
 
     public int Count => leases.Count;
 
@@ -34,11 +35,22 @@ sealed class LeaseTable(AppliedBatch batch)
     /// </summary>
     public long LiveBytes => (long)Count * Cost;
 
+    /// <summary>The memory of the attached keys. They must be detached when their lease is removed.</summary>
+    public long AttachmentBytes => attachments.Bytes;
+
     /// <summary>A hash of all IDs and granted TTLs, which shows whether a standby's list is still current.</summary>
     public ulong Digest { get; private set; } = 1;
 
     /// <summary>The lease whose keys are being deleted in slices. It has already been removed from the table.</summary>
-    public LeaseInfo? Revoking { get; set; }
+    public LeaseInfo? Revoking
+    {
+        get;
+        set
+        {
+            field = value;
+            value?.Keys = attachments;
+        }
+    }
 
     /// <summary>All leases, ordered by ID.</summary>
     public IEnumerable<LeaseInfo> All => leases.Select(slot => slot.Lease!);
@@ -65,6 +77,7 @@ sealed class LeaseTable(AppliedBatch batch)
     {
         if (!leases.Add(new(lease.Id, lease)))
             return false;
+        lease.Keys = attachments;
         Digest += HashOf(lease);
         if (lease.Tenant != 0)
             (CollectionsMarshal.GetValueRefOrAddDefault(byTenant, lease.Tenant, out _) ??= []).Add(lease.Id);
@@ -124,15 +137,11 @@ sealed class LeaseTable(AppliedBatch batch)
         Save(batch, lease);
     }
 
-    public void Attach(LeaseId id, byte[] key)
-    {
-        if (Revoking?.Id == id)
-            Revoking.Attach(key);
+    public void Attach(LeaseId id, ReadOnlySpan<byte> key) => FindWithKeys(id)?.Attach(key);
 
-        Find(id)?.Attach(key);
-    }
+    public void Detach(LeaseId id, ReadOnlySpan<byte> key) => FindWithKeys(id)?.Detach(key);
 
-    public void Detach(LeaseId id, byte[] key) => Find(id)?.Detach(key);
+    LeaseInfo? FindWithKeys(LeaseId id) => Revoking?.Id == id ? Revoking : Find(id);
 
     public static void Save(AppliedBatch batch, LeaseInfo lease)
     {

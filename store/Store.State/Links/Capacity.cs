@@ -42,7 +42,7 @@ public readonly record struct Capacity(long QuotaBytes, long FreeDiskBytes)
     {
         var copied = tenant is null ? view.LiveBytes : view.UsageOf(tenant.Id).Bytes;
         var growth = copied == 0 ? 1 : Math.Max(1, (double)source.Bytes / copied);
-        return OverMemory(Math.Max(view.ResidentBytes, MemoryFor(view, tenant, growth)), view.SharedMemory.Total);
+        return OverMemory(Math.Max(view.ResidentBytes, MemoryFor(view, tenant, growth)), view.Limits.EntriesBytes);
     }
 
     public Problem? CheckQuota(long bytes) =>
@@ -52,7 +52,7 @@ public readonly record struct Capacity(long QuotaBytes, long FreeDiskBytes)
     /// Returns why a cluster with this much data could not accept writes, or <c>null</c> if it could.
     /// </summary>
     internal Problem? CheckData(StateView view, long bytes, long memoryBytes) =>
-        CheckMemory(memoryBytes, view.SharedMemory.Total) ?? CheckQuota(bytes);
+        CheckMemory(memoryBytes, view.Limits.EntriesBytes) ?? CheckQuota(bytes);
 
     /// <summary>Returns why a copy of the source does not fit, or <c>null</c> if it does.</summary>
     public Problem? CheckCopy(StateView view, SourceInfo source, bool isStaged)
@@ -74,7 +74,7 @@ public readonly record struct Capacity(long QuotaBytes, long FreeDiskBytes)
     /// <param name="growth">The factor by which the tenant, or else the whole state, will grow.</param>
     static long MemoryFor(StateView view, Tenant? tenant, double growth)
     {
-        var all = view.ResidentBytes - view.HistoryMemory.Values.Sum();
+        var all = view.ResidentBytes - view.TenantHistoryBytes;
         if (tenant is null)
             return (long)(all * growth);
         var own = view.UsageOf(tenant.Id).ResidentBytes;

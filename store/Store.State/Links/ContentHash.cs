@@ -39,11 +39,10 @@ public static class ContentHash
     public static ContentDigest Of(PinnedView view, Tenant? tenant, long revision, long after, Action onPage)
     {
         var keys = tenant?.Keys ?? KeySpan.All;
-        var visible = new VisibleRows(revision, after, []);
-        IndexReader.WalkChanged(view.Reader.Root, keys.Range, after, ref visible);
-        visible.Ids.Sort();
+        RowSelector select = (in entry) => entry.TryAt(revision, out var id) && id.Main.Value > after ? id : null;
+        var visible = new OrderedRows(view.Reader.Root, keys, select) { ChangedAfter = after };
         var digest = new ContentDigest { Keys = IndexReader.Count(view.Reader.Root, keys.Range, revision) };
-        foreach (var page in visible.Ids.Chunk(PageKeys))
+        foreach (var page in visible.Ids().Chunk(PageKeys))
         {
             var rows = view.ReadRows(page, PageBytes);
             for (var i = 0; i < page.Length; i++)
@@ -69,15 +68,5 @@ public static class ContentHash
         BinaryPrimitives.WriteInt64LittleEndian(numbers[16..], fields.Version);
         BinaryPrimitives.WriteInt64LittleEndian(numbers[24..], fields.Lease);
         return AppliedBatch.Fold(AppliedBatch.Fold(AppliedBatch.Fold(0, fields.Key), fields.Value), numbers);
-    }
-
-    readonly record struct VisibleRows(long Revision, long After, List<RowId> Ids) : IEntryVisitor
-    {
-        public bool Visit(in KeyEntry entry)
-        {
-            if (entry.TryAt(Revision, out var id) && id.Main.Value > After)
-                Ids.Add(id);
-            return true;
-        }
     }
 }

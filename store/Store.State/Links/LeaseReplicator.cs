@@ -45,7 +45,10 @@ sealed class LeaseReplicator(LeaseTable leases, UsageTable usage, AuthTable auth
         leases.Grant(id, ttlSeconds, tenant);
         usage.CountLeases(tenant, +1);
         foreach (var key in old?.AttachedKeys ?? [])
+        {
+            old!.Detach(key);
             leases.Attach(id, key);
+        }
     }
 
     /// <summary>Creates a placeholder for a key's lease if the source had already revoked it.</summary>

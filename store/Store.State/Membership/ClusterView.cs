@@ -40,6 +40,12 @@ public sealed record ClusterView(
     /// <summary>See <see cref="FeatureLevels"/>. It never decreases.</summary>
     public uint FeatureLevel { get; init; } = FeatureLevels.Oldest;
 
+    /// <summary>
+    /// Whether the first leader will still choose the level. A restored cluster keeps the level of its backup, so that
+    /// a restore does not finalize an upgrade.
+    /// </summary>
+    internal bool IsNew => this is { Incarnation: 0, FormerIncarnations: [] };
+
     /// <summary>The highest feature level that every member, including learners, has published support for.</summary>
     public uint AvailableLevel =>
         Math.Max(FeatureLevel, Members.Values.Select(member => member.MaxFeatureLevel).DefaultIfEmpty().Min());

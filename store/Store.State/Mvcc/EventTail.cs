@@ -29,6 +29,7 @@ sealed class EventTail(long maxBytes, long maxSlabBytes)
 
     TailBatch?[] slots = new TailBatch?[MinSlots];
     readonly Queue<(int Bytes, long SlabBytesAllocated)> sizes = new();
+    long slabLimit = maxSlabBytes;
     long first;
     long bytes;
 
@@ -48,6 +49,13 @@ sealed class EventTail(long maxBytes, long maxSlabBytes)
                 Add(batch, SizeOf(batch.ChangesOf(revision)), slabBytesAllocated);
             changes = changes[batch.Count..];
         }
+    }
+
+    /// <summary>Changes the maximum age of an event.</summary>
+    public void LimitSlabs(long slabBytes, long slabBytesAllocated)
+    {
+        slabLimit = slabBytes;
+        EvictAboveLimits(slabBytesAllocated);
     }
 
     /// <summary>Evicts all revisions. The next revision to be added does not have to be consecutive.</summary>
@@ -114,8 +122,13 @@ sealed class EventTail(long maxBytes, long maxSlabBytes)
         slots[Next & (slots.Length - 1)] = batch;
         sizes.Enqueue((size, slabBytesAllocated));
         bytes += size;
+        EvictAboveLimits(slabBytesAllocated);
+    }
+
+    void EvictAboveLimits(long slabBytesAllocated)
+    {
         while (
-            sizes.Count > 1 && (bytes > maxBytes || slabBytesAllocated - sizes.Peek().SlabBytesAllocated > maxSlabBytes)
+            sizes.Count > 1 && (bytes > maxBytes || slabBytesAllocated - sizes.Peek().SlabBytesAllocated > slabLimit)
         )
             EvictOldest();
     }

@@ -14,7 +14,7 @@ struct FirstChangeFinder(long from, long first) : IEntryVisitor
     /// <paramref name="current"/> + 1 if the range has not changed.
     /// </summary>
     /// <param name="from">A revision that has not been compacted in the range.</param>
-    public static long Find(IndexNode root, KeyRange range, long from, long current)
+    public static long Find(IndexRoot root, KeyRange range, long from, long current)
     {
         var finder = new FirstChangeFinder(from, current + 1);
         IndexReader.WalkChanged(root, range, from - 1, ref finder);

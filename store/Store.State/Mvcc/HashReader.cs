@@ -32,8 +32,8 @@ static class HashReader
         if (revision <= 0)
             revision = reader.Current;
         // These are the rows at or below the compacted revision that the hash includes, in ascending order.
-        var kept = RetainedRows(reader, revision, compacting);
-        var nextKept = 0;
+        using var kept = RetainedRows(reader, revision, compacting).GetEnumerator();
+        var hasKept = kept.MoveNext();
         var crc = Crc32C.Add(Crc32C.Start, "key"u8);
         var end = Row.EngineKey(RowId.FirstOf(revision + 1));
         foreach (var (key, row) in rowsBefore(end))
@@ -49,13 +49,13 @@ static class HashReader
             }
             if (id.Main.Value <= reader.Compacted.Highest)
             {
-                if (nextKept == kept.Count || kept[nextKept] != id)
+                if (!hasKept || kept.Current != id)
                     continue;
-                nextKept++;
+                hasKept = kept.MoveNext();
             }
             crc = AddRow(crc, id, value);
         }
-        if (nextKept < kept.Count)
+        if (hasKept)
             return null;
         if (bump is { } last)
             crc = AddKey(crc, last, isTombstone: false);
@@ -73,21 +73,19 @@ static class HashReader
     /// etcd and uses the rows that are visible at the compacted revision. That fallback does not apply during a
     /// compaction if a key was deleted exactly at the given revision.
     /// </summary>
-    static List<RowId> RetainedRows(RangeReader reader, long revision, bool compacting)
+    static IEnumerable<RowId> RetainedRows(RangeReader reader, long revision, bool compacting)
     {
-        var visitor = new VisibleRows(revision, []);
-        // During a compaction, deleted keys must be visited too. The traversal would skip subtrees that contain only
-        // deleted keys if it were given the actual revision.
-        var seen = compacting ? long.MinValue : revision;
-        IndexReader.Walk(reader.Root, new([], [0]), seen, descending: false, ref visitor);
-        if (visitor.Found.Count == 0 && !(compacting && visitor.Deleted))
-        {
-            visitor = new(reader.Compacted.Highest, []);
-            IndexReader.Walk(reader.Root, new([], [0]), revision: long.MinValue, descending: false, ref visitor);
-        }
-        visitor.Found.RemoveAll(id => id.Main.Value > reader.Compacted.Highest);
-        visitor.Found.Sort();
-        return visitor.Found;
+        var compacted = reader.Compacted.Highest;
+        if (compacted <= 0)
+            return [];
+        var hasKeys = IndexReader.Count(reader.Root, KeySpan.All.Range, revision) > 0;
+        var visibleAt = hasKeys || (compacting && Rows(DeletedAtRevision).Any()) ? revision : compacted;
+        return Rows((in entry) => entry.TryAt(visibleAt, out var id) && id.Main.Value <= compacted ? id : null);
+
+        IEnumerable<RowId> Rows(RowSelector select) => new OrderedRows(reader.Root, KeySpan.All, select).Ids();
+
+        RowId? DeletedAtRevision(in KeyEntry entry) =>
+            !entry.TryAt(revision, out var id) && id.Main.Value == revision ? id : null;
     }
 
     static uint AddRow(uint crc, RowId id, byte[] row)
@@ -108,22 +106,5 @@ static class HashReader
         BinaryPrimitives.WriteInt64BigEndian(key[9..], id.Sub);
         key[17] = (byte)'t';
         return Crc32C.Add(crc, isTombstone ? key : key[..17]);
-    }
-
-    struct VisibleRows(long revision, List<RowId> found) : IEntryVisitor
-    {
-        public readonly List<RowId> Found = found;
-
-        /// <summary>Whether a key was deleted exactly at the revision.</summary>
-        public bool Deleted { get; private set; }
-
-        public bool Visit(in KeyEntry entry)
-        {
-            if (entry.TryAt(revision, out var id))
-                Found.Add(id);
-            else if (id.Main.Value == revision)
-                Deleted = true;
-            return true;
-        }
     }
 }

@@ -1,20 +1,75 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
 namespace Store.State.Mvcc;
 
 /// <summary>
-/// A node of the <see cref="KeyIndex"/>. A node can be modified in place only during the write cycle in which it was
-/// created. Publishing a view starts a new write cycle and freezes the node.
+/// A node of the <see cref="KeyIndex"/>. Its block has a <see cref="NodeHeader"/>, followed by the keys of a leaf or
+/// the children of an inner node. A leaf is immutable. An inner node can be modified until its write cycle ends.
 /// </summary>
-abstract class IndexNode(long cycle)
+readonly struct IndexNode(NativeBlock block)
+{
+    public const int MaxKeys = 64;
+
+    /// <summary>Copying this many children for each put is cheap, and ten million keys need only six levels.</summary>
+    public const int MaxChildren = 32;
+
+    /// <summary>
+    /// The <see cref="NodeHeader.KeyBytes"/> above which a node is split on its next change. Repeated splits move a
+    /// long key into its own leaf, so that writes to adjacent keys do not copy it.
+    /// </summary>
+    public const int MaxKeyBytes = 8 << 10;
+
+    public static int HeaderBytes => Unsafe.SizeOf<NodeHeader>();
+
+    public NativeBlock Block => block;
+
+    public ref NodeHeader Header => ref MemoryMarshal.AsRef<NodeHeader>(block.Bytes);
+
+    public bool IsLeaf => Header.Separators.IsNull;
+
+    public int MaxCount => IsLeaf ? MaxKeys : MaxChildren;
+
+    public SortedKeys Keys => new(block.Bytes[HeaderBytes..]);
+
+    public Span<IndexNode> Children => MemoryMarshal.Cast<byte, IndexNode>(block.Bytes[HeaderBytes..]);
+
+    /// <summary>The <see cref="Branch.Separator"/> of each child but the first.</summary>
+    public SortedKeys Separators => new(Header.Separators.Bytes);
+
+    /// <summary>Returns the slot of the child that would contain the key.</summary>
+    public int ChildSlot(ReadOnlySpan<byte> key)
+    {
+        var position = Separators.Find(key);
+        return position.IsFound ? position.Slot + 1 : position.Slot;
+    }
+
+    /// <summary>Returns the children. The first has an empty separator.</summary>
+    public List<Branch> ToBranches()
+    {
+        var branches = new List<Branch>(Children.Length + 1) { new([], Children[0]) };
+        foreach (var record in Separators)
+        {
+            byte[] separator = [.. branches[^1].Separator.AsSpan(0, record.Shared), .. record.Suffix];
+            branches.Add(new Branch(separator, Children[branches.Count]));
+        }
+        return branches;
+    }
+}
+
+[StructLayout(LayoutKind.Sequential)]
+struct NodeHeader
 {
     /// <summary>
-    /// The size, in bytes, above which a leaf is split on its next change. Repeated splits eventually move a long key
-    /// into its own leaf. Otherwise, the long key would be copied on every write to an adjacent short key.
+    /// An upper bound on the revisions in this subtree. For reads at or after this revision, the key count of the
+    /// subtree equals <see cref="Live"/>.
     /// </summary>
-    public const int MaxBytes = 32 << 10;
+    public long MaxMod;
 
-    public readonly long Cycle = cycle;
+    /// <summary>The separators of an inner node, which its copies share.</summary>
+    public NativeBlock Separators;
 
-    /// <summary>The number of slots in use.</summary>
+    /// <summary>The number of keys of a leaf, or of children.</summary>
     public int Count;
 
     /// <summary>The number of live keys in this subtree at the current revision.</summary>
@@ -26,26 +81,41 @@ abstract class IndexNode(long cycle)
     /// </summary>
     public int Entries;
 
-    /// <summary>
-    /// An upper bound on the revisions in this subtree. For reads at or after this revision, the key count of the
-    /// subtree equals <see cref="Live"/>.
-    /// </summary>
-    public long MaxMod;
+    /// <summary>The size of a leaf's records, or the total length of an inner node's separators.</summary>
+    public int KeyBytes;
 
-    /// <summary>A copy of the first key in this subtree.</summary>
-    public abstract byte[] FirstKey { get; }
+    /// <summary>A leaf's part of <see cref="KeyMemory.HistoryBytes"/>.</summary>
+    public int HistoryBytes;
 
-    /// <summary>The size of the keys stored in this node, excluding its children, in bytes.</summary>
-    public abstract int Bytes { get; }
+    /// <summary>A leaf's part of <see cref="KeyMemory.TombstoneBytes"/>.</summary>
+    public int TombstoneBytes;
+}
 
-    /// <summary>The maximum number of slots.</summary>
-    public abstract int MaxSlots { get; }
+/// <summary>A child of an inner node.</summary>
+/// <param name="Separator">
+/// A key that is less than or equal to the child's keys, and greater than those of the previous child.
+/// </param>
+readonly record struct Branch(byte[] Separator, IndexNode Node);
 
-    /// <summary>Returns <c>true</c> if no key in this subtree is visible at the revision.</summary>
-    public bool IsEmptyAt(long revision) => Live == 0 && MaxMod <= revision;
+/// <summary>The entry point of <see cref="IndexReader"/>, which keeps the nodes below it allocated.</summary>
+readonly record struct IndexRoot(IndexVersion Version, IndexNode Node)
+{
+    /// <summary>Disjoint spans in key order, whose keys are treated as absent.</summary>
+    public KeySpan[]? Hidden { get; init; }
 
-    public abstract IndexNode Editable(long cycle);
+    /// <inheritdoc cref="NodeHeader.Live"/>
+    public int Live => Header.Live;
 
-    /// <summary>Recomputes the counts from the slots.</summary>
-    public abstract void Recount();
+    /// <inheritdoc cref="NodeHeader.Entries"/>
+    public int Entries => Header.Entries;
+
+    NodeHeader Header
+    {
+        get
+        {
+            var header = Node.Header;
+            GC.KeepAlive(Version);
+            return header;
+        }
+    }
 }

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Store.State.Mvcc;
 
 /// <summary>The latest change of a key, without its value.</summary>
@@ -17,8 +19,10 @@ readonly record struct KeyChange(RowId Id, long Create, long Version, long Lease
 /// the tombstone and returns nothing. Compacting to revision 8 removes all older rows, whereas compacting to revision 7
 /// keeps the tombstone.
 /// </remarks>
-readonly struct KeyEntry(PackedKeys keys, int slot)
+readonly struct KeyEntry(EntryAddress address)
 {
+    public EntryAddress Address => address;
+
     public int KeyBytes { get; init; }
 
     public KeyChange Change { get; init; }
@@ -26,7 +30,7 @@ readonly struct KeyEntry(PackedKeys keys, int slot)
     public OlderRows Older { get; init; }
 
     /// <summary>A copy of the key.</summary>
-    public byte[] Key => keys.KeyAt(slot);
+    public byte[] Key => address.Key;
 
     public RowId Id => Change.Id;
 
@@ -37,7 +41,7 @@ readonly struct KeyEntry(PackedKeys keys, int slot)
     /// <summary>The quota cost of the latest row, in bytes.</summary>
     public int Cost => Tombstone ? 0 : SpaceUsage.CostOf(KeyBytes, Change.ValueBytes);
 
-    public FoundRow Found(RowId id) => new(keys, slot, id, IsNewest: id == Id);
+    public FoundRow Found(RowId id) => new(address, id, IsNewest: id == Id);
 
     /// <summary>
     /// Finds the change that was current at a revision. Returns <c>false</c> if the key did not exist at that revision.
@@ -75,23 +79,45 @@ readonly struct KeyEntry(PackedKeys keys, int slot)
     /// </summary>
     public bool IsRemovedByCompaction(long compacted) => Tombstone && Main < compacted;
 
-    /// <summary>Returns the older rows that remain readable after compacting to the revision.</summary>
-    public OlderRows OlderAfter(long compacted)
+    /// <summary>Returns how many of the older rows remain readable after compacting to the revision.</summary>
+    public int OlderCountAfter(long compacted)
     {
         if (Main <= compacted)
-            return default;
+            return 0;
         var first = Older.LastAt(compacted);
         if (first < 0)
-            return Older;
+            return Older.Count;
         if (Older[first].Tombstone && Older[first].Main < compacted)
             first++;
-        return Older.From(first);
+        return Older.Count - first;
+    }
+}
+
+/// <summary>The record of a key in a leaf. It keeps the leaf allocated.</summary>
+readonly record struct EntryAddress(IndexVersion Version, IndexNode Leaf, int Offset)
+{
+    public byte[] Key
+    {
+        get
+        {
+            var key = Leaf.Keys.KeyAt(Offset);
+            GC.KeepAlive(Version);
+            return key;
+        }
+    }
+
+    /// <summary>Turns the previous key of the leaf into this one, which is faster than <see cref="Key"/>.</summary>
+    public void ReplacePreviousKey(List<byte> key)
+    {
+        var record = Leaf.Keys.At(Offset);
+        CollectionsMarshal.SetCount(key, record.Shared);
+        key.AddRange(record.Suffix);
+        GC.KeepAlive(Version);
     }
 }
 
 /// <summary>Identifies a key and the change that was current at the revision being read.</summary>
-readonly record struct FoundRow(PackedKeys Keys, int Slot, RowId Id, bool IsNewest)
+readonly record struct FoundRow(EntryAddress Address, RowId Id, bool IsNewest)
 {
-    /// <summary>The key's index entry, without its older rows.</summary>
-    public KeyEntry Entry => Keys.At(Slot);
+    public KeyEntry Entry => EntryCodec.Read(Address);
 }

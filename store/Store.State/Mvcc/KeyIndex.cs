@@ -7,237 +7,214 @@ namespace Store.State.Mvcc;
 /// </summary>
 /// <remarks>
 /// For example, a batch of ten puts to one leaf copies the path to that leaf once. The copied nodes belong to the
-/// current write cycle, so the other nine puts modify them in place. The next batch copies the path again, because a
-/// published view may reference those nodes.
-/// <para>As keys change, a cursor sweeps the leaves in key order and repacks them into new slabs (large shared arrays).
-/// Old slabs are therefore freed one after another, and nearly all of the index stays in memory that the garbage
-/// collector never moves. With one array per leaf, an index of ten million keys lost three times its size to heap
-/// fragmentation, and compacting the heap paused the member for 1.5 s.</para>
+/// current write cycle, so the other nine puts modify them in place and replace only the leaf. The next batch copies
+/// the path again, because a published view may reference those nodes.
+/// <para>The nodes are in native memory, so the garbage collector neither traces nor moves them, and its pauses do not
+/// grow with the keys.</para>
 /// </remarks>
 sealed class KeyIndex
 {
-    /// <summary>
-    /// The number of key changes after which the sweep repacks one more leaf. A slower sweep copies less data but lets
-    /// more small objects be promoted to older GC generations.
-    /// </summary>
-    const int ChangesPerSweptLeaf = 2;
+    readonly IndexMemory memory;
+    readonly NodeFactory nodes;
+    readonly KeyWriter writer = new();
+    IndexNode root;
 
-    /// <summary>
-    /// The number of bytes that the sweep may repack per key change. This limit slows the sweep down when leaves are
-    /// large.
-    /// </summary>
-    const int SweptBytesPerChange = 2 << 10;
+    /// <summary>Stays set if a change runs out of memory, after which the tree may contain retired nodes.</summary>
+    bool isChanging = true;
 
-    /// <summary>
-    /// The maximum number of bytes that the sweep copies in one write cycle. The latest view still references the old
-    /// slabs. Without this limit, a command with a million changes would keep two copies of the whole index in memory.
-    /// </summary>
-    const long MaxSweptBytesPerCycle = 4 << 20;
-
-    /// <summary>
-    /// The factor that scales the slab size with the index, in bytes per key. The result is capped at the maximum slab
-    /// size.
-    /// </summary>
-    const long SlabBytesPerKey = 4;
-
-    readonly KeySlabs slabs = new();
-
-    /// <summary>
-    /// The slabs for leaves that must be repacked before the sweep reaches them. Using separate slabs for these leaves
-    /// allows the sweep's own slabs to be freed in order.
-    /// </summary>
-    readonly KeySlabs earlySlabs = new();
-    long cycle = 1;
-
-    /// <summary>The key at which the sweep resumes.</summary>
-    byte[] sweepCursor = [];
-    int changesUntilSweep = ChangesPerSweptLeaf;
-
-    /// <summary>
-    /// The number of bytes that the sweep may still copy in this write cycle. It is unlimited at startup, when no view
-    /// exists.
-    /// </summary>
-    long sweepBudget = long.MaxValue;
-
-    public IndexNode Root { get; private set; } = new LeafNode(1);
-
-    public IndexNode Freeze()
+    /// <param name="hasReaders">
+    /// Whether an entry or root may be used after the next change. Otherwise, replaced nodes are freed at once.
+    /// </param>
+    public KeyIndex(bool hasReaders = true)
     {
-        cycle++;
-        sweepBudget = MaxSweptBytesPerCycle;
+        memory = new IndexMemory(this, hasReaders);
+        nodes = new NodeFactory(memory);
+        root = nodes.Leaf(default, maxMod: 0);
+        isChanging = false;
+    }
+
+#pragma warning disable MA0055 // Views can be held indefinitely, so only the garbage collector knows the last use.
+    ~KeyIndex()
+#pragma warning restore MA0055
+    {
+        if (isChanging)
+            return;
+        RetireAll(root);
+        memory.Close();
+    }
+
+    enum EditKind
+    {
+        /// <summary>Sets the latest change, and discards all earlier ones.</summary>
+        Replace,
+
+        /// <summary>Sets the latest change, and appends the previous one to the older rows.</summary>
+        Supersede,
+        Trim,
+        Remove,
+    }
+
+    public IndexRoot Root => new(memory.Version, root);
+
+    /// <summary>The memory of the current version. The nominal sizes are not set.</summary>
+    public KeyMemory Memory =>
+        new()
+        {
+            Bytes = memory.Bytes,
+            HistoryBytes = nodes.HistoryBytes,
+            TombstoneBytes = nodes.TombstoneBytes,
+            LiveKeys = Root.Live,
+        };
+
+    /// <inheritdoc cref="IndexMemory.RetainedBytes"/>
+    public long RetainedBytes => memory.RetainedBytes;
+
+    /// <inheritdoc cref="IndexMemory.ReplacedBytes"/>
+    public long ReplacedBytes => memory.ReplacedBytes;
+
+    public IndexRoot Freeze()
+    {
+        memory.Freeze();
         return Root;
+    }
+
+    /// <inheritdoc cref="IndexMemory.Sweep"/>
+    public void Sweep()
+    {
+        memory.Sweep();
+        GC.KeepAlive(this);
     }
 
     public KeyEntry? Find(ReadOnlySpan<byte> key) => IndexReader.Find(Root, key);
 
-    /// <summary>Builds the tree from its leaves, which must be in key order.</summary>
-    public void Load(IReadOnlyList<IndexNode> leaves)
-    {
-        var level = leaves;
-        while (level.Count > 1)
-            level = [.. level.Chunk(InnerNode.Capacity * 3 / 4).Select(children => InnerNode.Create(cycle, children))];
-        if (level.Count == 1)
-            Root = level[0];
-    }
-
-    /// <summary>Inserts a key or replaces its entry.</summary>
-    public void Set(ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
-    {
-        Root = Set(Root, key, change, older, out var right);
-        if (right is not null)
-            Root = InnerNode.Create(cycle, [Root, right]);
-        AdvanceSweep();
-    }
-
-    public void Remove(ReadOnlySpan<byte> key)
-    {
-        Root = Remove(Root, key);
-        while (Root is InnerNode { Count: 1 } inner)
-            Root = inner.Children[0];
-        if (Root is InnerNode { Count: 0 })
-            Root = new LeafNode(cycle);
-        AdvanceSweep();
-    }
-
-    void AdvanceSweep()
-    {
-        if (sweepBudget <= 0 || --changesUntilSweep > 0)
-            return;
-        slabs.SlabBytes = earlySlabs.SlabBytes = (int)Math.Min(Root.Entries * SlabBytesPerKey, KeySlabs.MaxSlabBytes);
-        var from = sweepCursor;
-        sweepCursor = [];
-        Root = Repack(Root, from);
-    }
-
-    /// <summary>
-    /// Repacks the leaf that contains the key and its siblings, and advances the sweep cursor past them.
-    /// </summary>
-    IndexNode Repack(IndexNode node, byte[] key)
-    {
-        if (node is LeafNode leaf)
+    /// <summary>Fills an empty index. It has the added keys once the loader is disposed.</summary>
+    public IndexLoader Load() => new(nodes, loaded =>
         {
-            // Skip a leaf with very long keys if it already has its own array. Such a leaf is expensive to copy and
-            // does not prevent any slab from being freed.
-            var isSkipped = leaf.Bytes > IndexNode.MaxBytes && leaf.Packed.Memory.Length == leaf.Packed.Bytes.Length;
-            changesUntilSweep += Math.Max(ChangesPerSweptLeaf, isSkipped ? 0 : leaf.Bytes / SweptBytesPerChange);
-            if (isSkipped)
-                return leaf;
-            sweepBudget -= leaf.Bytes;
-            leaf = (LeafNode)leaf.Editable(cycle);
-            leaf.Repack(slabs);
-            return leaf;
+            nodes.Retire(root);
+            root = loaded;
+        });
+
+    /// <summary>Inserts a key or sets its latest change.</summary>
+    /// <param name="keepsHistory">Whether the key's earlier changes remain as its older rows.</param>
+    public void Set(ReadOnlySpan<byte> key, in KeyChange change, bool keepsHistory) =>
+        Apply(key, new Edit(keepsHistory ? EditKind.Supersede : EditKind.Replace, change));
+
+    /// <summary>Keeps only the newest older rows of a key, which must exist.</summary>
+    public void Trim(ReadOnlySpan<byte> key, int keptRows) => Apply(key, new Edit(EditKind.Trim, default, keptRows));
+
+    /// <summary>Removes a key, which must exist.</summary>
+    public void Remove(ReadOnlySpan<byte> key) => Apply(key, new Edit(EditKind.Remove, default));
+
+    void Apply(ReadOnlySpan<byte> key, in Edit edit)
+    {
+        isChanging = true;
+        root = Apply(root, key, edit, out var right);
+        if (right is { } sibling)
+            root = nodes.Inner([new Branch([], root), sibling]);
+        while (!root.IsLeaf && root.Header.Count <= 1)
+        {
+            nodes.Retire(root);
+            root = root.Children is [var only] ? only : nodes.Leaf(default, maxMod: 0);
         }
-        var inner = (InnerNode)node.Editable(cycle);
-        var isLowest = inner.Children[0] is LeafNode;
-        var (first, count) = isLowest ? (0, inner.Count) : (inner.ChildSlot(key), 1);
-        if (isLowest)
-            inner.RenewSeparators();
-        if (first + count < inner.Count)
-            sweepCursor = inner.SeparatorAt(first + count);
-        foreach (ref var child in inner.Children.Slice(first, count))
-            child = Repack(child, key);
-        return inner;
+        memory.EndChange();
+        isChanging = false;
     }
 
-    IndexNode Set(IndexNode node, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older, out IndexNode? right) =>
-        node is LeafNode leaf
-            ? SetInLeaf((LeafNode)leaf.Editable(cycle), key, change, older, out right)
-            : SetInInner((InnerNode)node.Editable(cycle), key, change, older, out right);
+    /// <summary>Returns the node that replaces the given one, and its new right sibling if it was split.</summary>
+    IndexNode Apply(IndexNode node, ReadOnlySpan<byte> key, in Edit edit, out Branch? right) =>
+        node.IsLeaf ? ApplyToLeaf(node, key, edit, out right) : ApplyToInner(node, key, edit, out right);
 
-    LeafNode SetInLeaf(
-        LeafNode leaf,
-        ReadOnlySpan<byte> key,
-        in KeyChange change,
-        OlderRows older,
-        out IndexNode? right
-    )
+    IndexNode ApplyToLeaf(IndexNode leaf, ReadOnlySpan<byte> key, in Edit edit, out Branch? right)
     {
-        right = null;
-        var slot = leaf.LowerBound(key, out var found);
-        var target = leaf;
-        if (leaf.IsLarge || (!found && leaf.Count == LeafNode.Capacity))
+        var at = leaf.Keys.Find(key);
+        Raft.Invariant.Require(at.IsFound || edit.Kind is EditKind.Replace or EditKind.Supersede);
+        var old = at.IsFound ? EntryCodec.Read(new EntryAddress(memory.Version, leaf, at.Offset)) : default;
+        var count = leaf.Header.Count;
+        writer.Clear();
+        if (edit.Kind == EditKind.Remove)
         {
-            // Split at the end for sequential inserts, which keeps leaves full, and in the middle otherwise.
-            var at = slot == leaf.Count ? leaf.Count - 1 : leaf.Count / 2;
-            right = leaf.SplitAt(at, earlySlabs);
-            if (slot > at || (found && slot == at))
-            {
-                target = (LeafNode)right;
-                slot = slot - at;
-            }
+            nodes.Retire(old.Older);
+            leaf.Keys.WriteWithout(at.Offset, writer);
+            count--;
         }
-        if (!target.HasRecentCapacity)
-            target.Repack(earlySlabs);
-        if (found)
-            target.Replace(slot, key, change, older);
         else
-            target.Insert(slot, key, change, older);
-        return leaf;
+        {
+            var payload = PayloadAfter(stackalloc byte[EntryCodec.MaxBytes], old, edit, at.IsFound);
+            leaf.Keys.WriteWith(at, key, payload, writer);
+            count += at.IsFound ? 0 : 1;
+        }
+        nodes.Retire(leaf);
+        return nodes.Leaves(writer.Written, count, Math.Max(leaf.Header.MaxMod, edit.Change.Id.Main.Value), out right);
     }
 
-    InnerNode SetInInner(
-        InnerNode inner,
-        ReadOnlySpan<byte> key,
-        in KeyChange change,
-        OlderRows older,
-        out IndexNode? right
-    )
+    ReadOnlySpan<byte> PayloadAfter(Span<byte> buffer, scoped in KeyEntry old, scoped in Edit edit, bool exists)
+    {
+        var rows = old.Older.Bytes;
+        if (edit.Kind == EditKind.Trim)
+            return nodes.Payload(buffer, old.Change, old.Older, rows[^(edit.KeptRows * OlderRow.Bytes)..], added: []);
+        if (edit.Kind == EditKind.Replace || !exists)
+            return nodes.Payload(buffer, edit.Change, old.Older, kept: [], added: []);
+        Span<byte> superseded = stackalloc byte[OlderRow.Bytes];
+        new OlderRow(old.Id, old.Tombstone).Write(superseded);
+        return nodes.Payload(buffer, edit.Change, old.Older, rows, superseded);
+    }
+
+    IndexNode ApplyToInner(IndexNode inner, ReadOnlySpan<byte> key, in Edit edit, out Branch? right)
     {
         right = null;
+        inner = nodes.Editable(inner);
         var slot = inner.ChildSlot(key);
-        var liveBefore = inner.Children[slot].Live;
-        var entriesBefore = inner.Children[slot].Entries;
-        var child = Set(inner.Children[slot], key, change, older, out var split);
-        inner.Children[slot] = child;
-        inner.Live += child.Live + (split?.Live ?? 0) - liveBefore;
-        inner.Entries += child.Entries + (split?.Entries ?? 0) - entriesBefore;
-        inner.MaxMod = Math.Max(inner.MaxMod, change.Id.Main.Value);
-        if (split is null)
+        var before = inner.Children[slot].Header;
+        var child = inner.Children[slot] = Apply(inner.Children[slot], key, edit, out var split);
+        var merged = edit.Kind == EditKind.Remove ? SlotToMerge(inner.Children, slot) : -1;
+        if (split is null && merged < 0 && child.Header.Count > 0)
+        {
+            inner.Header.Live += child.Header.Live - before.Live;
+            inner.Header.Entries += child.Header.Entries - before.Entries;
+            inner.Header.MaxMod = Math.Max(inner.Header.MaxMod, child.Header.MaxMod);
             return inner;
-        if (inner.Count < InnerNode.Capacity)
-            inner.Insert(slot + 1, split.FirstKey, split);
+        }
+        var branches = inner.ToBranches();
+        if (split is { } sibling)
+            branches.Insert(slot + 1, sibling);
+        else if (child.Header.Count == 0)
+        {
+            nodes.Retire(child);
+            branches.RemoveAt(slot);
+        }
         else
         {
-            var at = slot + 1 == inner.Count ? inner.Count - 1 : inner.Count / 2;
-            right = inner.SplitAt(at);
-            var target = slot + 1 <= at ? inner : (InnerNode)right;
-            target.Insert(slot + 1 <= at ? slot + 1 : slot + 1 - at, split.FirstKey, split);
-            target.Recount();
+            var left = branches[merged];
+            branches[merged] = left with { Node = nodes.Merge(left.Node, branches[merged + 1]) };
+            branches.RemoveAt(merged + 1);
         }
-        return inner;
+        nodes.Retire(inner);
+        return nodes.Inners(branches, out right);
     }
 
-    IndexNode Remove(IndexNode node, ReadOnlySpan<byte> key)
+    /// <summary>Returns the left slot of a sparse child and a sibling that fit into one node, or -1.</summary>
+    static int SlotToMerge(ReadOnlySpan<IndexNode> children, int slot)
     {
-        if (node is LeafNode leaf)
-        {
-            var at = leaf.LowerBound(key, out var found);
-            if (!found)
-                return node;
-            leaf = (LeafNode)leaf.Editable(cycle);
-            leaf.RemoveAt(at);
-            return leaf;
-        }
-        var inner = (InnerNode)node.Editable(cycle);
-        var slot = inner.ChildSlot(key);
-        inner.Children[slot] = Remove(inner.Children[slot], key);
-        if (inner.Children[slot].Count == 0)
-            inner.RemoveAt(slot);
-        else if (inner.Children[slot].Count < inner.Children[slot].MaxSlots / 4)
-            MergeWithSibling(inner, slot);
-        inner.Recount();
-        return inner;
+        var maxCount = children[slot].MaxCount;
+        if (children.Length < 2 || children[slot].Header.Count >= maxCount / 4)
+            return -1;
+        slot = Math.Min(slot, children.Length - 2);
+        var (left, right) = (children[slot].Header, children[slot + 1].Header);
+        return left.Count + right.Count <= maxCount * 3 / 4 && left.KeyBytes + right.KeyBytes <= IndexNode.MaxKeyBytes
+            ? slot
+            : -1;
     }
 
-    static void MergeWithSibling(InnerNode inner, int slot)
+    void RetireAll(IndexNode node)
     {
-        if (slot + 1 == inner.Count)
-            slot--;
-        if (slot < 0)
-            return;
-        var left = inner.Children[slot];
-        var right = inner.Children[slot + 1];
-        if (left.Count + right.Count <= left.MaxSlots * 3 / 4 && left.Bytes + right.Bytes <= IndexNode.MaxBytes)
-            inner.Merge(slot);
+        if (!node.IsLeaf)
+            foreach (var child in node.Children)
+                RetireAll(child);
+        else if (node.Header.HistoryBytes > 0)
+            foreach (var record in node.Keys)
+                nodes.Retire(EntryCodec.Read(new EntryAddress(memory.Version, node, record.Offset)).Older);
+        nodes.Retire(node);
     }
+
+    readonly record struct Edit(EditKind Kind, KeyChange Change, int KeptRows = 0);
 }

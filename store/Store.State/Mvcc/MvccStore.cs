@@ -22,8 +22,9 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// </summary>
     const int MaxRetainedCompactions = 16;
 
-    readonly KeyIndex index = new();
     readonly PendingRows rows = new(storage.Rows, storage.Cache);
+
+    CountedIndex index = new(new KeyIndex());
 
     /// <summary>The changes made by the batch of entries that is being applied.</summary>
     List<TailChange> changes = [];
@@ -70,11 +71,11 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// <summary>The total size of the keys and values put since startup, in bytes.</summary>
     public long TotalPutBytes { get; private set; }
 
-    /// <summary>The estimated memory usage of the index and the lease attachments, in bytes.</summary>
-    public long ResidentBytes { get; private set; }
+    /// <summary>The memory of the index, without the lease attachments.</summary>
+    public KeyMemory Memory => index.Memory;
 
-    /// <inheritdoc cref="StateView.HistoryBytes"/>
-    public long HistoryBytes { get; private set; }
+    /// <inheritdoc cref="IndexMemory.ReplacedBytes"/>
+    public long ReplacedIndexBytes => index.Keys.ReplacedBytes;
 
     /// <summary>
     /// The size of the rows and previous values that the current batch retains for watchers, in bytes. It includes rows
@@ -82,7 +83,7 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// </summary>
     public long ChangeBytes { get; private set; }
 
-    /// <summary>Receives each change of <see cref="HistoryBytes"/> with its key.</summary>
+    /// <inheritdoc cref="CountedIndex.OnHistoryAdded"/>
     public required Action<ReadOnlySpan<byte>, long> OnHistoryAdded { get; init; }
 
     public long CachedBytes => Cache.Bytes;
@@ -90,9 +91,9 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     ValueCache Cache => storage.Cache;
 
     /// <summary>A reader for the current command, which sees the command's own changes.</summary>
-    public RangeReader Reader => new(index.Root, Changes > 0 ? Revision + 1 : Revision, Points, rows);
+    public RangeReader Reader => new(index.Keys.Root, Changes > 0 ? Revision + 1 : Revision, Points, rows);
 
-    public KeyEntry? Find(ReadOnlySpan<byte> key) => index.Find(key) is { Tombstone: false } entry ? entry : null;
+    public KeyEntry? Find(ReadOnlySpan<byte> key) => index.Keys.Find(key) is { Tombstone: false } entry ? entry : null;
 
     /// <summary>Returns the encoded row of a live key.</summary>
     public ReadOnlyMemory<byte> RowOf(in KeyEntry entry) => rows.Load(entry.Id)!.Value;
@@ -104,7 +105,7 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// <param name="previous">The live entry that the put replaces, or <c>null</c> if the key is new.</param>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, out KeyEntry? previous)
     {
-        var old = index.Find(key);
+        var old = index.Keys.Find(key);
         previous = old is { Tombstone: false } ? old : null;
         var id = NextId();
         var fields = new KeyValueFields
@@ -130,7 +131,7 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     public void Replicate(KeyValueFields fields, bool isDelete, out KeyEntry? previous)
     {
         var id = NextId();
-        var old = index.Find(fields.Key);
+        var old = index.Keys.Find(fields.Key);
         previous = old is { Tombstone: false } ? old : null;
         if (isDelete)
             Delete(fields.Key, previous);
@@ -213,13 +214,16 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// <summary>
     /// Returns an immutable index root for readers. Later writes copy nodes instead of modifying them.
     /// </summary>
-    public IndexNode Freeze() => index.Freeze();
+    public IndexRoot Freeze() => index.Keys.Freeze();
 
     /// <summary>
     /// Adds rows to the cache after readers had to load them from the engine. The call is cheap if there were no cache
     /// misses.
     /// </summary>
-    public void RefreshCache() => storage.Missed.MoveTo(Cache, index);
+    public void RefreshCache() => storage.Missed.MoveTo(Cache, index.Keys);
+
+    /// <inheritdoc cref="IndexMemory.Sweep"/>
+    public void SweepIndex() => index.Keys.Sweep();
 
     /// <summary>Performs logical compaction, which takes effect immediately and identically on all members.</summary>
     public void RaisePoints(RevisionMap target)
@@ -262,24 +266,8 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// <summary>Clears <see cref="Compactions"/> because their rows may be deleted from now on.</summary>
     public void ForgetCompactions() => Compactions = [];
 
-    /// <summary>
-    /// Removes the revisions of a key from the index that a compaction to the given revision discards.
-    /// </summary>
-    public void Trim(ReadOnlySpan<byte> key, long revision)
-    {
-        if (index.Find(key) is not { } entry)
-            return;
-        if (entry.IsRemovedByCompaction(revision))
-        {
-            ResidentBytes -= ResidentCost.ForKey(entry);
-            AddHistory(key, -ResidentCost.ForHistory(entry));
-            index.Remove(key);
-            return;
-        }
-        var older = entry.OlderAfter(revision);
-        if (older.Count < entry.Older.Count)
-            Set(entry, key, entry.Change, older);
-    }
+    /// <inheritdoc cref="CountedIndex.Trim"/>
+    public void Trim(ReadOnlySpan<byte> key, long revision) => index.Trim(key, revision);
 
     /// <summary>
     /// Rebuilds the index from the engine. Loads the saved index if it is usable, and then indexes the later rows in
@@ -305,7 +293,7 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
         if (SavedIndex.Read(storage.Engine.ReadSaved(), (deletedUpTo, Revision), generation, maxBytes) is { } saved)
         {
             SavedIndexRevision = saved.Revision;
-            index.Load(saved.Leaves);
+            index = new CountedIndex(saved.Index);
             from = Row.EngineKey(RowId.FirstOf(saved.Revision + 1));
         }
         foreach (var (key, value) in storage.Engine.Scan(Table.Revisions, from, to: null))
@@ -318,19 +306,17 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
                 break;
             }
             var fields = Row.Fields(row);
-            var old = index.Find(fields.Key);
+            var old = index.Keys.Find(fields.Key);
             IndexChange(old, fields.Key, id, fields, Row.IsTombstone(row));
             // A restored chain of backups has hours of compacted history, which need not fit into memory.
             if (old is not null && id.Main.Value < Floors.Lowest)
                 Trim(fields.Key, Floors.Lowest);
-            StateTooLargeException.ThrowIfAbove(ResidentBytes, maxBytes);
+            StateTooLargeException.ThrowIfAbove(Memory.CountedBytes, maxBytes);
         }
-        var restored = new RestoredKeys(attachKey, Floors.Lowest, maxBytes, []);
-        IndexReader.Walk(index.Root, new([], [0]), long.MinValue, descending: false, ref restored);
-        ResidentBytes = restored.ResidentBytes;
-        HistoryBytes = restored.HistoryBytes;
-        foreach (var key in restored.Compacted)
-            Trim(key, Floors.Lowest);
+        // The saved keys have not been counted yet, so all are counted again.
+        index = new CountedIndex(index.Keys) { OnHistoryAdded = OnHistoryAdded };
+        var restored = new RestoredKeys(index, attachKey, Floors.Lowest);
+        IndexReader.Walk(Freeze(), new([], [0]), long.MinValue, descending: false, ref restored);
     }
 
     /// <summary>
@@ -397,7 +383,7 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
         var row = Row.Encode(fields, tombstone: true, previous?.Id ?? RowId.None, SupersededTotal);
         Account(key, previous, ChangeOf(id, fields, tombstone: true));
         Record(id, row, previous);
-        IndexChange(index.Find(key), key, id, fields, tombstone: true);
+        IndexChange(index.Keys.Find(key), key, id, fields, tombstone: true);
     }
 
     RowId NextId() => slice?.Next ?? new(new(Revision + 1), Changes);
@@ -410,13 +396,9 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// </summary>
     void IndexChange(KeyEntry? old, ReadOnlySpan<byte> key, RowId id, in KeyValueFields fields, bool tombstone)
     {
-        var older =
-            old is { } entry && !entry.IsRemovedByCompaction(Floors.Lowest)
-                ? entry.Older.With(new(entry.Id, entry.Tombstone))
-                : default;
         RowsIndexed++;
         BytesIndexed += fields.Value.Length;
-        Set(old, key, ChangeOf(id, fields, tombstone), older);
+        index.Set(key, old, ChangeOf(id, fields, tombstone), old?.IsRemovedByCompaction(Floors.Lowest) == false);
     }
 
     internal static KeyChange ChangeOf(RowId id, in KeyValueFields fields, bool tombstone) =>
@@ -440,19 +422,6 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
                     PutBytes = put,
                     SupersededBytes = Space.SupersededBytes + superseded,
                 };
-    }
-
-    void Set(in KeyEntry? old, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
-    {
-        ResidentBytes += ResidentCost.ForKey(key.Length, older.Count, change) - ResidentCost.ForKey(old);
-        AddHistory(key, ResidentCost.ForHistory(key.Length, older.Count, change) - ResidentCost.ForHistory(old));
-        index.Set(key, change, older);
-    }
-
-    void AddHistory(ReadOnlySpan<byte> key, long bytes)
-    {
-        HistoryBytes += bytes;
-        OnHistoryAdded(key, bytes);
     }
 
     void Record(RowId id, ReadOnlyMemory<byte> row, KeyEntry? previous)
@@ -485,28 +454,19 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
         public long SupersededBytes { get; set; }
     }
 
-    /// <summary>Rebuilds lease attachments and memory accounting from the index.</summary>
-    /// <param name="compactedKeys">
-    /// Receives the keys whose history has been compacted since the index was saved.
-    /// </param>
-    struct RestoredKeys(Action<long, byte[]> attachKey, long compacted, long maxBytes, List<byte[]> compactedKeys)
-        : IEntryVisitor
+    /// <summary>
+    /// Rebuilds lease attachments and memory accounting from a frozen index, and removes the history that has been
+    /// compacted since the index was saved.
+    /// </summary>
+    readonly struct RestoredKeys(CountedIndex index, Action<long, byte[]> attachKey, long compacted) : IEntryVisitor
     {
-        public readonly List<byte[]> Compacted => compactedKeys;
-
-        public long ResidentBytes { get; private set; }
-
-        public long HistoryBytes { get; private set; }
-
         public bool Visit(in KeyEntry entry)
         {
-            ResidentBytes += ResidentCost.ForKey(entry);
-            HistoryBytes += ResidentCost.ForHistory(entry);
-            StateTooLargeException.ThrowIfAbove(ResidentBytes, maxBytes);
+            index.CountLoaded(entry);
             if (entry.Change.Lease != 0)
                 attachKey(entry.Change.Lease, entry.Key);
-            if (entry.IsRemovedByCompaction(compacted) || entry.OlderAfter(compacted).Count < entry.Older.Count)
-                compactedKeys.Add(entry.Key);
+            if (entry.IsRemovedByCompaction(compacted) || entry.OlderCountAfter(compacted) < entry.Older.Count)
+                index.Trim(entry.Key, compacted);
             return true;
         }
     }

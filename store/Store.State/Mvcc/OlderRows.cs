@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 
 namespace Store.State.Mvcc;
@@ -27,41 +28,39 @@ readonly record struct OlderRow(RowId Id, bool Tombstone)
 }
 
 /// <summary>
-/// The earlier changes of a key, in ascending order. A short history is stored inline in the key's record, because one
-/// array per key would overload the garbage collector when there are millions of keys. A longer history uses a separate
-/// array, which all versions of the key's entry share. Each version sees a prefix of that array. A key's history never
-/// branches, so a newer version can safely append to the array.
+/// The earlier changes of a key, in ascending order. A short history is stored inline in the key's leaf. A longer one
+/// has its own block, which all versions of the key's entry share. Each version sees a prefix of that block. A key's
+/// history never branches, so a newer version can safely append to it.
 /// </summary>
-readonly struct OlderRows(byte[]? memory, int start, int count)
+readonly struct OlderRows(IndexVersion? version, NativeBlock block, int start, int count)
 {
     public const int MaxInline = 8;
+    public const int MaxInlineBytes = MaxInline * OlderRow.Bytes;
 
     public int Count => count;
 
-    public ReadOnlySpan<byte> Bytes => memory.AsSpan(start, count * OlderRow.Bytes);
+    /// <summary>The encoded rows, for the writer only. The span does not keep their memory allocated.</summary>
+    public ReadOnlySpan<byte> Bytes => count == 0 ? [] : block.Bytes.Slice(start, count * OlderRow.Bytes);
 
-    /// <summary>The separate array, or <c>null</c> if the rows are stored inline.</summary>
-    public byte[]? OwnArray => count > MaxInline ? memory : null;
+    /// <summary>The separate block, which is null if the rows are stored inline.</summary>
+    public NativeBlock OwnBlock => count > MaxInline ? block : default;
 
-    public OlderRow this[int index] => OlderRow.Read(Bytes[(index * OlderRow.Bytes)..]);
-
-    public OlderRows With(OlderRow next)
+    public OlderRow this[int index]
     {
-        var array = OwnArray;
-        var used = Bytes.Length;
-        if (array is null || array.Length == used)
+        get
         {
-            array = new byte[count < MaxInline ? used + OlderRow.Bytes : used * 2];
-            Bytes.CopyTo(array);
+            var row = OlderRow.Read(Bytes[(index * OlderRow.Bytes)..]);
+            GC.KeepAlive(version);
+            return row;
         }
-        next.Write(array.AsSpan(used));
-        return new(array, 0, count + 1);
     }
 
-    public OlderRows From(int first) =>
-        first == 0 ? this
-        : first == count ? default
-        : new(Bytes[(first * OlderRow.Bytes)..].ToArray(), 0, count - first);
+    public void WriteTo(IBufferWriter<byte> to)
+    {
+        if (count > 0)
+            to.Write(Bytes);
+        GC.KeepAlive(version);
+    }
 
     /// <summary>Returns the index of the last row at or before the revision, or -1 if no such row exists.</summary>
     public int LastAt(long revision)

@@ -10,7 +10,7 @@ namespace Store.State.Mvcc;
 /// </summary>
 /// <param name="Current">The latest revision in the index.</param>
 /// <param name="Compacted">For each key, the revision below which reads are rejected.</param>
-readonly record struct RangeReader(IndexNode Root, long Current, RevisionMap Compacted, RowSource Rows)
+readonly record struct RangeReader(IndexRoot Root, long Current, RevisionMap Compacted, RowSource Rows)
 {
     /// <summary>Returns <c>InvalidSortOption</c> if the sort order or sort target is unknown.</summary>
     public static StoreError CheckSort(RangeRequest request) =>

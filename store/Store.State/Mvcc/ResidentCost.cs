@@ -1,6 +1,12 @@
+using Store.Protocol;
+
 namespace Store.State.Mvcc;
 
-/// <summary>Estimates the size, in bytes, of the replicated state that must stay in memory.</summary>
+/// <summary>
+/// Defines the nominal size, in bytes, of the replicated state that must stay in memory. It follows from the keys
+/// alone, so it is the same on every member, and it is normally above the real size. Tenants are charged for it, and
+/// their usage is stored, so these numbers are part of the state's format. See <see cref="KeyMemory"/>.
+/// </summary>
 static class ResidentCost
 {
     /// <summary>
@@ -15,21 +21,18 @@ static class ResidentCost
     const int MaxShortKeyBytes = 1 << 10;
 
     /// <summary>
-    /// The maximum length of a key that is counted as stored twice. A longer key can fill an index leaf alone, so it
-    /// may be stored three times: in the packed keys, in the recent changes, and as a separator.
+    /// The maximum length of a key that is counted as stored twice. A longer key fills an index leaf alone, and is
+    /// counted three times.
     /// </summary>
-    const int MaxSharedLeafKeyBytes = IndexNode.MaxBytes / 4;
+    const int MaxSharedLeafKeyBytes = 8 << 10;
 
-    /// <summary>
-    /// The memory cost of one older revision of a key that has not been compacted. Older revisions are stored in an
-    /// array that grows by doubling.
-    /// </summary>
+    /// <summary>The cost of an older revision that has not been compacted, with room for the next ones.</summary>
     public const int OlderRevision = OlderRow.Bytes * 3 / 2;
 
     /// <summary>The cost of a lease, its node in the table, and the leader's expiry and checkpoint timers.</summary>
     public const int Lease = 384;
 
-    /// <summary>The memory cost of attaching a key to a lease, which requires a tree node and an array.</summary>
+    /// <summary>The memory cost of attaching a key to a lease, besides a second copy of the key.</summary>
     const int Attachment = 80;
 
     /// <summary>
@@ -41,10 +44,15 @@ static class ResidentCost
     public static long Total(long keyBytes, int leases, long authBytes) =>
         keyBytes + (long)leases * Lease + authBytes * AuthFactor;
 
-    /// <summary>
-    /// Returns the memory cost of a key. Savings from prefix compression are ignored, because a deletion needs each key
-    /// in full.
-    /// </summary>
+    /// <summary>Returns what keys with the given charge, leases, users and roles count toward a state limit.</summary>
+    /// <remarks>
+    /// The state may use twice its limit, to allow for a second version. A lease then counts half, because most of its
+    /// cost is the timers of the leader, which never has a second version of its leases.
+    /// </remarks>
+    public static long ChargeAt(uint level, long keyBytes, int leases, long authBytes) =>
+        Total(keyBytes, leases, authBytes) - (level < FeatureLevels.LargeState ? 0 : (long)leases * Lease / 2);
+
+    /// <summary>Returns the memory cost of a key without prefix compression.</summary>
     /// <remarks>
     /// A tombstone at the compacted revision remains until the next compaction, but it is not counted. Otherwise, a
     /// store whose keys have all been deleted could remain over its limit and reject the write that the next compaction

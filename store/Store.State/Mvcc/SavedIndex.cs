@@ -10,71 +10,45 @@ namespace Store.State.Mvcc;
 /// </summary>
 /// <remarks>
 /// The first chunk contains the format, the revision and the number of leaves, as 8 bytes each. The other chunks
-/// contain whole leaves. After loading, each chunk is used directly as the slab for its leaves. Each leaf consists of
-/// two 4-byte lengths, its packed keys, and the older rows that are not stored inline.
+/// contain whole leaves in the form of <see cref="SavedLeaf"/>.
 /// <para>A saved index is usable only while all rows after its revision still exist. The reason is that keys deleted
 /// after that revision are recorded only as tombstones, which compaction removes.</para>
 /// </remarks>
 static class SavedIndex
 {
     const long Format = 2;
-    const int LengthsBytes = 8;
+    const int ChunkBytes = 256 << 10;
 
     /// <summary>Serializes an index. The same buffer is reused for each chunk.</summary>
     /// <param name="generation">
     /// Distinguishes the index from one of data that a standby has since discarded. It is stored with the format.
     /// </param>
-    public static IEnumerable<ReadOnlyMemory<byte>> Serialize(IndexNode root, long revision, ulong generation = 0) =>
-        Serialize(Leaves(root), Leaves(root).LongCount(), revision, generation);
-
-    /// <summary>Serializes leaves in key order. Each is needed only until the next one is requested.</summary>
-    public static IEnumerable<ReadOnlyMemory<byte>> Serialize(
-        IEnumerable<LeafNode> leaves,
-        long count,
-        long revision,
-        ulong generation = 0
-    )
+    public static IEnumerable<ReadOnlyMemory<byte>> Serialize(IndexRoot root, long revision, ulong generation = 0)
     {
         var header = new byte[24];
         BinaryPrimitives.WriteInt64LittleEndian(header, Tag(generation));
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(8), revision);
-        BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(16), count);
+        BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(16), IndexReader.CountLeaves(root));
         yield return header;
         var chunk = new ArrayBufferWriter<byte>();
-        List<byte> older = [];
-        foreach (var leaf in leaves)
+        var codec = new SavedLeaf();
+        foreach (var entries in IndexReader.Leaves(root))
         {
-            var keys = leaf.Keys;
-            older.Clear();
-            leaf.WriteOlder(older);
-            var length = LengthsBytes + keys.Bytes.Length + older.Count;
-            if (chunk.WrittenCount > 0 && chunk.WrittenCount + length > KeySlabs.MaxSlabBytes)
-            {
-                yield return chunk.WrittenMemory;
-                chunk.ResetWrittenCount();
-            }
-            Write(chunk, keys.Bytes, CollectionsMarshal.AsSpan(older));
+            codec.Write(CollectionsMarshal.AsSpan(entries), chunk);
+            if (chunk.WrittenCount < ChunkBytes - IndexNode.MaxKeyBytes)
+                continue;
+            yield return chunk.WrittenMemory;
+            chunk.ResetWrittenCount();
         }
         if (chunk.WrittenCount > 0)
             yield return chunk.WrittenMemory;
     }
 
-    static void Write(ArrayBufferWriter<byte> chunk, ReadOnlySpan<byte> keys, ReadOnlySpan<byte> older)
-    {
-        var lengths = chunk.GetSpan(LengthsBytes);
-        BinaryPrimitives.WriteInt32LittleEndian(lengths, keys.Length);
-        BinaryPrimitives.WriteInt32LittleEndian(lengths[4..], older.Length);
-        chunk.Advance(LengthsBytes);
-        chunk.Write(keys);
-        chunk.Write(older);
-    }
-
     /// <summary>
-    /// Returns the saved leaves and their revision, or <c>null</c> if chunks are missing or the index is no longer
-    /// usable.
+    /// Returns the saved index and its revision, or <c>null</c> if chunks are missing or the index is no longer usable.
     /// </summary>
     /// <param name="usable">The range of revisions for which a saved index is usable.</param>
-    public static (List<IndexNode> Leaves, long Revision)? Read(
+    public static (KeyIndex Index, long Revision)? Read(
         IEnumerable<byte[]> chunks,
         (long From, long To) usable,
         ulong generation = 0,
@@ -89,43 +63,23 @@ static class SavedIndex
         )
             return null;
         var revision = Number(header, 8);
-        var count = Number(header, 16);
         if (revision < usable.From || revision > usable.To)
             return null;
-        var leaves = new List<IndexNode>((int)count);
-        var bytes = 0L;
-        while (leaves.Count < count)
+        var index = new KeyIndex();
+        var codec = new SavedLeaf();
+        using var loader = index.Load();
+        for (var leaves = Number(header, 16); leaves > 0; )
         {
             if (!enumerator.MoveNext())
                 return null;
-            bytes += enumerator.Current.Length;
-            StateTooLargeException.ThrowIfAbove(bytes, maxBytes);
-            ReadLeaves(enumerator.Current, leaves);
+            for (ReadOnlySpan<byte> rest = enumerator.Current; !rest.IsEmpty; leaves--)
+                rest = codec.Read(rest, loader);
+            StateTooLargeException.ThrowIfAbove(index.Memory.CountedBytes, maxBytes);
         }
-        return (leaves, revision);
-    }
-
-    static void ReadLeaves(byte[] chunk, List<IndexNode> leaves)
-    {
-        for (var at = 0; at < chunk.Length; )
-        {
-            var keysBytes = BinaryPrimitives.ReadInt32LittleEndian(chunk.AsSpan(at));
-            var olderBytes = BinaryPrimitives.ReadInt32LittleEndian(chunk.AsSpan(at + 4));
-            at += LengthsBytes;
-            leaves.Add(LeafNode.FromSaved(new(chunk, at, keysBytes), chunk.AsSpan(at + keysBytes, olderBytes)));
-            at += keysBytes + olderBytes;
-        }
+        return (index, revision);
     }
 
     static long Tag(ulong generation) => Format | (long)(generation << 8);
 
     static long Number(byte[] header, int at) => BinaryPrimitives.ReadInt64LittleEndian(header.AsSpan(at));
-
-    internal static IEnumerable<LeafNode> Leaves(IndexNode node)
-    {
-        if (node is LeafNode leaf)
-            return leaf.Count == 0 ? [] : [leaf];
-        var inner = (InnerNode)node;
-        return inner.Children[..inner.Count].ToArray().SelectMany(Leaves);
-    }
 }

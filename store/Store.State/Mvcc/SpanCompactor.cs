@@ -97,7 +97,7 @@ sealed class SpanCompactor(MvccStore store)
         // A transaction can change one key many times, and its rows are deleted together.
         if (upTo < floor && upTo == entry.Older[0].Main)
             upTo++;
-        var rows = entry.Older.Count - entry.OlderAfter(upTo).Count;
+        var rows = entry.Older.Count - entry.OlderCountAfter(upTo);
         for (var i = 0; i < rows; i++)
             batch.Delete(Table.Revisions, Row.EngineKey(entry.Older[i].Id));
         if (entry.IsRemovedByCompaction(upTo))

@@ -33,6 +33,9 @@ sealed class ValueCache
 
     const int MinSlabs = 8;
 
+    /// <summary>The slabs by which the limit falls at once, so that no write waits long for their eviction.</summary>
+    const int MaxSlabsPerStep = 16;
+
     /// <summary>
     /// A row larger than the slab size divided by this value gets a dedicated slab and is never moved.
     /// </summary>
@@ -50,7 +53,6 @@ sealed class ValueCache
     /// </summary>
     const double HighOccupancyRatio = 0.75;
 
-    readonly long maxBytes;
     readonly int slabBytes;
     readonly LinkedList<RowSlab> slabs = new();
     readonly RowLink[] chains;
@@ -58,6 +60,7 @@ sealed class ValueCache
     /// <summary>The slabs, indexed by <see cref="RowAddress.Slot"/>. Slot 0 is unused.</summary>
     readonly RowSlab?[] slots;
     readonly Stack<int> freeSlots;
+    long maxBytes;
     long serial;
     RowSlab? currentSlab;
 
@@ -127,6 +130,14 @@ sealed class ValueCache
             eviction++
         )
             EvictSlab(slab, mayMove: eviction < MaxEvictionsPerWrite);
+    }
+
+    /// <summary>Raises the limit, or lowers it by one step. It must not exceed the initial limit.</summary>
+    public void MoveLimitToward(long bytes)
+    {
+        maxBytes = Math.Max(bytes, Math.Min(maxBytes, Bytes - MaxSlabsPerStep * slabBytes));
+        while (slabs.Count > 1 && Bytes > maxBytes)
+            EvictSlab(slabs.Last!.Value, mayMove: false);
     }
 
     /// <summary>Adds a copy of a row to the cache.</summary>

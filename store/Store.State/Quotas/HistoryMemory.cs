@@ -20,7 +20,7 @@ sealed class HistoryMemory
     }
 
     /// <summary>Returns the bytes by tenant ID. Tenants that are new since the last call are measured first.</summary>
-    public ImmutableDictionary<uint, long> Snapshot(TenantDirectory tenants, IndexNode index)
+    public ImmutableDictionary<uint, long> Snapshot(TenantDirectory tenants, IndexRoot index)
     {
         if (ReferenceEquals(tenants, measured))
             return bytes.ToImmutable();

@@ -97,7 +97,7 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
     /// </summary>
     static Func<uint, double> MemoryPerByte(StateView view)
     {
-        var outsideTenants = view.HistoryBytes - view.HistoryMemory.Values.Sum();
+        var outsideTenants = view.KeyMemory.NominalHistoryBytes - view.HistoryMemory.Values.Sum();
         return id => (double)view.HistoryMemory.GetValueOrDefault(id, outsideTenants) / view.UsageOf(id).History.Bytes;
     }
 

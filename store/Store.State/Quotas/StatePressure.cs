@@ -1,3 +1,4 @@
+using Store.State.Membership;
 using Store.State.Mvcc;
 using Store.State.Views;
 
@@ -9,11 +10,8 @@ namespace Store.State.Quotas;
 /// </summary>
 public static class StatePressure
 {
-    /// <summary>
-    /// Returns the memory usage at which new keys, leases, users and roles are rejected. The last eighth of the limit
-    /// is reserved for updates to existing keys, because Kubernetes must update a key before it requests a compaction.
-    /// </summary>
-    public static long MaxEntriesBytes(long limit) => limit - limit / 8;
+    /// <inheritdoc cref="MemberLimits.EntriesBytes"/>
+    public static long MaxEntriesBytes(long limit) => MemberLimits.EntriesBytesOf(limit);
 
     /// <summary>Returns whether even root cannot add keys.</summary>
     public static bool IsFull(StateView view)
@@ -63,7 +61,7 @@ public static class StatePressure
     {
         var own = view.HistoryMemory.GetValueOrDefault(tenant);
         return IsHistoryScarce(view, limit)
-            && own > view.HistoryBytes / 2 / view.HistoryMemory.Count
+            && own > view.KeyMemory.NominalHistoryBytes / 2 / view.HistoryMemory.Count
             && own > view.HistoryMemory.Values.Max() / 2;
     }
 
@@ -80,11 +78,11 @@ public static class StatePressure
     internal static long ToleranceFor(StateView view, long limit, uint tenant, long threshold)
     {
         var own = MemoryOf(view, tenant);
-        var unused = tenant == 0 ? 1 : Math.Max(0, 1 - 2.0 * own * view.HistoryMemory.Count / view.ResidentBytes);
-        return Math.Min(view.HistoryMemory.Values.Sum(), (long)(unused * (limit + MaxTolerance(limit) - threshold)));
+        var unused = tenant == 0 ? 1 : Math.Max(0, 1 - 2.0 * own * view.HistoryMemory.Count / view.NominalBytes);
+        return Math.Min(view.TenantHistoryBytes, (long)(unused * (limit + MaxTolerance(limit) - threshold)));
     }
 
-    /// <summary>Returns the memory of a tenant's keys, leases and history.</summary>
+    /// <summary>Returns the nominal memory of a tenant's keys, leases and history.</summary>
     internal static long MemoryOf(StateView view, uint tenant) =>
         view.UsageOf(tenant).ResidentBytes + view.HistoryMemory.GetValueOrDefault(tenant);
 

@@ -20,9 +20,8 @@ sealed class TenantQuota(MvccStore store, LeaseTable leases, AuthTable auth, Usa
 {
     const long MinOverdraftBytes = 64 << 10;
 
-    /// <summary>The memory of all current keys and leases, which is the same on every member.</summary>
-    public long LiveResidentBytes =>
-        ResidentCost.Total(store.ResidentBytes - store.HistoryBytes, leases.Count, authBytes: 0);
+    /// <summary>The nominal memory of all current keys and leases, which is the same on every member.</summary>
+    long LiveResidentBytes => ResidentCost.Total(store.Memory.NominalLiveBytes, leases.Count, authBytes: 0);
 
     TenantDirectory Tenants => auth.View.Tenants;
 

@@ -24,7 +24,7 @@ sealed class UsageTable(AppliedBatch batch, AuthTable auth)
         changed.TryGetValue(id, out var usage) ? usage : Saved.GetValueOrDefault(id, KeyspaceUsage.Empty);
 
     /// <summary>Loads the usage. It is measured for tenants that were restored from an etcd-format snapshot.</summary>
-    public void Restore(IKeyValueEngine engine, IndexNode index, LeaseTable leases)
+    public void Restore(IKeyValueEngine engine, IndexRoot index, LeaseTable leases)
     {
         Saved = engine
             .Scan(Table.Meta, MetaKeys.Usages, MetaKeys.EndOf(MetaKeys.Usages))
@@ -35,7 +35,7 @@ sealed class UsageTable(AppliedBatch batch, AuthTable auth)
     }
 
     /// <summary>Counts the keys and leases that a tenant already has.</summary>
-    public void Measure(Tenant tenant, IndexNode index, LeaseTable leases)
+    public void Measure(Tenant tenant, IndexRoot index, LeaseTable leases)
     {
         var keys = new LiveKeys { Usage = KeyspaceUsage.Empty with { Leases = leases.OwnedBy(tenant.Id).Count } };
         IndexReader.Walk(index, tenant.Keys.Range, long.MaxValue, descending: false, ref keys);

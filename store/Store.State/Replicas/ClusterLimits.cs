@@ -26,9 +26,9 @@ sealed class ClusterLimits(LocalState state)
         var view = state.View;
         var smallest = state.Machine.OwnLimits;
         foreach (var (id, limits) in peers)
-            if (limits?.CeilingBytes >= view.ResidentBytes && view.Cluster.Members.ContainsKey(id))
+            if (limits?.CeilingBytes >= view.UsedBytes && view.Cluster.Members.ContainsKey(id))
                 smallest = smallest.Min(limits);
-        if (smallest == view.Limits || state.IsCorrupt || state.IsRestoring)
+        if (smallest.At(view.MemoryLevel) == view.Limits || state.IsCorrupt || state.IsRestoring)
             return false;
         state.Machine.SetLimits(smallest);
         return true;

@@ -20,13 +20,11 @@ sealed class IncarnationProposer(ReplicaOptions options, TickClock clock, Leader
         if (next == cluster.Incarnation)
             return;
         retryTick = clock.Now + clock.RequestTimeout;
-        // A restored cluster keeps the level of its backup, so that a restore does not finalize an upgrade.
-        var isNew = cluster is { Incarnation: 0, FormerIncarnations: [] };
         var incarnation = new ClusterIncarnation
         {
             Value = next,
             TimeMs = wallMs,
-            FeatureLevel = isNew ? FeatureLevels.Newest : 0,
+            FeatureLevel = cluster.IsNew ? FeatureLevels.Newest : 0,
         };
         proposer.TryPropose(new Command { Incarnation = incarnation });
     }

@@ -64,7 +64,7 @@ sealed class MemoryReserve(LocalState state)
         && view.ResidentBytes < view.Limits.StateBytes / 4 * 7;
 
     static long MemoryOf(StateView view, uint tenant) =>
-        tenant == 0 ? view.ResidentBytes : StatePressure.MemoryOf(view, tenant);
+        tenant == 0 ? view.NominalBytes : StatePressure.MemoryOf(view, tenant);
 
     sealed class Account(long memory)
     {

@@ -424,8 +424,9 @@ public sealed class Replica
         {
             var before = state.View;
             var hasMore = !state.IsCorrupt && State.CompactBatch(maxRows, upTo);
-            // A full member applies few entries, so it must not wait for the next one to report the freed memory.
-            hasUnpublishedView |= state.View != before && StatePressure.IsFull(before);
+            // A full member applies few entries, so it must not wait for the next one to report the freed memory. An
+            // idle one would retain the old index.
+            hasUnpublishedView |= state.View != before && (!hasMore || StatePressure.IsFull(before));
             return hasMore;
         }
         catch (EngineException e) when (e.IsCorruption)

@@ -34,23 +34,23 @@ sealed class KeyLocks(SlicedCommand sliced)
     public IncompleteRevision? Incomplete { get; } =
         sliced.Revision == 0 ? null : new(new Revision(sliced.Revision), KeySpan.Of(sliced.Key, sliced.RangeEnd));
 
-    public bool Blocks(IndexNode index, RangeRequest request) =>
+    public bool Blocks(IndexRoot index, RangeRequest request) =>
         (request.Revision <= 0 || request.Revision >= revision)
         && Blocks(index, new KeyRange(request.Key.Span, request.RangeEnd.Span));
 
     /// <summary>Returns whether a command must wait.</summary>
-    public bool Blocks(IndexNode index, LeaseTable leases, Footprint command) =>
+    public bool Blocks(IndexRoot index, LeaseTable leases, Footprint command) =>
         command.Barrier?.HighestIn(allKeys) > oldestNeededRevision
         || BlocksKeys(index, command)
         || (revokedLease != 0 ? command.GrantedLease == revokedLease : HasLockedKey(leases, command.RevokedLease));
 
     /// <summary>Returns whether a key that is compared, read or written is locked.</summary>
-    public bool BlocksKeys(IndexNode index, Footprint request) =>
+    public bool BlocksKeys(IndexRoot index, Footprint request) =>
         request.Compares.Any(compare => Blocks(index, new KeyRange(compare.Key.Span, compare.RangeEnd.Span)))
         || request.Reads.Any(read => Blocks(index, read))
         || request.Writes.Any(write => Blocks(index, write.Range));
 
-    bool Blocks(IndexNode index, KeyRange range) =>
+    bool Blocks(IndexRoot index, KeyRange range) =>
         FirstEndingAfter(range.From) is { } span
         && span.Overlaps(range)
         && (!range.IsSingle || !isDeletion || WillDelete(IndexReader.Find(index, range.From)));

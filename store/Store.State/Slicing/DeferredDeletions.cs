@@ -20,7 +20,7 @@ sealed class DeferredDeletions(MvccStore store, KeyValueWriter writer, IEnumerab
     /// <summary>The key visits for splitting a deletion around an overlapping write.</summary>
     const long SplitVisits = 100;
 
-    /// <summary>The key visits for hiding a deferred range from a read, which copies two leaves of the index.</summary>
+    /// <summary>The key visits for hiding a deferred range from a read.</summary>
     const long HideVisits = 4_000;
 
     readonly HashSet<KeySpan> putKeys = [.. puts.Select(put => KeySpan.Of(put.Key, ByteString.Empty))];
@@ -120,11 +120,10 @@ sealed class DeferredDeletions(MvccStore store, KeyValueWriter writer, IEnumerab
         parts.Add((whole, part));
     }
 
-    RangeReader WithoutDeferredKeys(RangeRequest request) =>
-        store.Reader with
-        {
-            Root = deferred
-                .Where(KeySpan.Of(request.Key, request.RangeEnd).Overlaps)
-                .Aggregate(store.Reader.Root, (root, span) => IndexReader.Without(root, span.Range)),
-        };
+    RangeReader WithoutDeferredKeys(RangeRequest request)
+    {
+        var hidden = deferred.Where(KeySpan.Of(request.Key, request.RangeEnd).Overlaps);
+        var root = store.Reader.Root with { Hidden = [.. hidden.OrderBy(span => span.From, KeySpan.KeyOrder)] };
+        return store.Reader with { Root = root };
+    }
 }

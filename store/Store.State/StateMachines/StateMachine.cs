@@ -55,7 +55,10 @@ public sealed class StateMachine
     {
         this.engine = engine;
         this.options = options;
-        OwnLimits = new MemberLimits(options.MaxResidentBytes, options.CeilingBytes, Math.Max(0, options.QuotaBytes));
+        OwnLimits = new MemberLimits(options.MaxResidentBytes, options.CeilingBytes, Math.Max(0, options.QuotaBytes))
+        {
+            FirstLevelStateBytes = options.FirstLevelResidentBytes ?? options.MaxResidentBytes,
+        };
         limits = OwnLimits;
         responses = new ResponseMemoryLimit(options.MaxResponseBytes);
         settings = new ProposalSettings(
@@ -122,6 +125,13 @@ public sealed class StateMachine
     /// </summary>
     public void TrimEvents() => published.Tail.Trim();
 
+    /// <summary>Moves the limit of the value cache toward a size, and frees old versions of the key index.</summary>
+    public void ReleaseMemory(long cacheBytes)
+    {
+        published.LimitCache(cacheBytes);
+        state.Store.SweepIndex();
+    }
+
     /// <summary>
     /// Returns the running hash immediately after the given entry was applied. Returns <c>null</c> if the entry has not
     /// been applied yet, is too old, or was applied before this member started.
@@ -162,7 +172,7 @@ public sealed class StateMachine
     /// </param>
     internal bool WouldExceedMemoryLimit(ReadOnlyMemory<byte> command, long tolerance = 0)
     {
-        var limit = limits.StateBytes;
+        var limit = View.Limits.StateBytes;
         var hasCapacity = View.ResidentBytes - tolerance < StatePressure.MaxEntriesBytes(limit);
         var limitsTenants = View.Auth.Tenants.IsInUse && StatePressure.IsHistoryScarce(View, limit);
         if ((hasCapacity && !limitsTenants) || LoggedCommand.TryRead(command) is not { } decoded)
@@ -184,7 +194,7 @@ public sealed class StateMachine
         ReserveClaim.Of(
             state.Store,
             command,
-            hasRoomAfterCompaction: View.ResidentBytes - View.HistoryBytes < View.SharedMemory.Total
+            hasRoomAfterCompaction: View.ResidentBytes - View.HistoryBytes < View.Limits.EntriesBytes
         );
 
     /// <summary>
@@ -384,7 +394,8 @@ public sealed class StateMachine
             HistoryFloors = never,
             Usage = ImmutableDictionary<uint, KeyspaceUsage>.Empty,
             Replication = state.Links.View,
-            Limits = limits,
+            MemoryLevel = MemoryLevel,
+            Limits = limits.At(MemoryLevel),
         };
         published.ReplaceWith(next);
         published.Engine.Revoke();
@@ -419,8 +430,17 @@ public sealed class StateMachine
         state.Usage.Restore(engine, state.Store.Reader.Root, state.Leases);
         Publish();
 
-        void AttachKey(long lease, byte[] key) => state.Leases.Attach(new LeaseId(lease), key);
+        void AttachKey(long lease, byte[] key)
+        {
+            state.Leases.Attach(new LeaseId(lease), key);
+            StateTooLargeException.ThrowIfAbove(KeyMemory.CountedBytes, indexBytes);
+        }
     }
+
+    KeyMemory KeyMemory => state.Store.Memory.WithAttachments(state.Leases.AttachmentBytes);
+
+    uint MemoryLevel =>
+        Math.Max(state.Cluster.View.FeatureLevel, state.Cluster.View.IsNew ? options.NewClusterLevel : 0);
 
     StateMetadata Metadata =>
         new(
@@ -464,12 +484,9 @@ public sealed class StateMachine
             HistoryFloors = state.Store.Floors,
             Locks = state.Slices.Locks is { Incomplete: not null } locks ? locks : null,
             Usage = state.Usage.Saved,
-            Limits = limits,
+            MemoryLevel = MemoryLevel,
+            Limits = limits.At(MemoryLevel),
             SharedData = new SharedCapacity(options.QuotaBytes, state.Quota.LiveBytes),
-            SharedMemory = new SharedCapacity(
-                StatePressure.MaxEntriesBytes(limits.StateBytes),
-                state.TenantQuota.LiveResidentBytes
-            ),
             HistoryMemory = state.HistoryMemory.Snapshot(state.Auth.View.Tenants, state.Store.Reader.Root),
             Replication = state.Links.View,
             LeaseDigest = state.Leases.Digest,
@@ -481,8 +498,8 @@ public sealed class StateMachine
             LeaseCount = state.Leases.Count,
 
             LiveBytes = state.Quota.LiveBytes,
-            ResidentBytes = ResidentCost.Total(state.Store.ResidentBytes, state.Leases.Count, state.Auth.View.Bytes),
-            HistoryBytes = state.Store.HistoryBytes,
+            KeyMemory = KeyMemory,
+            ReplacedIndexBytes = state.Store.ReplacedIndexBytes,
             IsCompacting = IsCompacting,
         };
 }

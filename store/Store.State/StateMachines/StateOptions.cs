@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.State.Membership;
 
@@ -35,7 +36,13 @@ public sealed record StateOptions
     /// </summary>
     public long MaxResidentBytes { get; init; } = MemberLimits.Unlimited;
 
-    /// <summary>The <see cref="StateView.ResidentBytes"/> above which a stored state is not loaded.</summary>
+    /// <summary>See <see cref="MemberLimits.FirstLevelStateBytes"/>. By default, all levels have one limit.</summary>
+    public long? FirstLevelResidentBytes { get; init; }
+
+    /// <summary>The feature level whose limits apply to a cluster that has not chosen its level yet.</summary>
+    public uint NewClusterLevel { get; init; } = FeatureLevels.Oldest;
+
+    /// <summary>The <see cref="StateView.UsedBytes"/> above which a stored state is not loaded.</summary>
     public long CeilingBytes { get; init; } = MemberLimits.Unlimited;
 
     /// <summary>The maximum memory for the response to one command, in bytes.</summary>

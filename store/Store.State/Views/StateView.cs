@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 using Store.State.Auth;
@@ -24,7 +25,7 @@ public sealed class StateView
 
     internal StateView(
         ViewSources published,
-        IndexNode root,
+        IndexRoot root,
         StateMetadata applied,
         RevisionMap points,
         ClusterView cluster,
@@ -82,9 +83,17 @@ public sealed class StateView
 
     internal SharedCapacity SharedData { get; init; }
 
-    internal SharedCapacity SharedMemory { get; init; }
+    /// <summary>
+    /// The memory that tenants share. They are charged the nominal size of their keys, so what compression saves is
+    /// added to the total.
+    /// </summary>
+    internal SharedCapacity SharedMemory =>
+        new(
+            Limits.EntriesBytes + (NominalBytes - KeyMemory.NominalHistoryBytes) - (ResidentBytes - HistoryBytes),
+            ResidentCost.Total(KeyMemory.NominalLiveBytes, LeaseCount, authBytes: 0)
+        );
 
-    /// <summary>Each tenant's part of <see cref="HistoryBytes"/>.</summary>
+    /// <summary>Each tenant's part of <see cref="KeyMemory.NominalHistoryBytes"/>.</summary>
     internal ImmutableDictionary<uint, long> HistoryMemory { get; init; } = ImmutableDictionary<uint, long>.Empty;
 
     /// <inheritdoc cref="SharedCapacity.DataAllowanceOf"/>
@@ -115,17 +124,42 @@ public sealed class StateView
 
     public int LeaseCount { get; internal init; }
 
-    /// <summary>
-    /// The estimated memory, in bytes, that cannot be evicted: the key index, leases, users and roles. It can differ
-    /// between members during compaction.
-    /// </summary>
-    public long ResidentBytes { get; internal init; }
+    internal KeyMemory KeyMemory { get; init; }
 
-    /// <summary>The limits of the smallest member that this member knows of.</summary>
-    public MemberLimits Limits { get; internal init; } = MemberLimits.None;
+    /// <summary>The feature level whose state limit applies.</summary>
+    public uint MemoryLevel { get; internal init; } = FeatureLevels.Oldest;
+
+    /// <summary>
+    /// The memory, in bytes, that counts toward the state limit: the key index, leases, users and roles. It can differ
+    /// between members.
+    /// </summary>
+    public long ResidentBytes =>
+        ResidentCost.ChargeAt(MemoryLevel, KeyMemory.ChargeAt(MemoryLevel), LeaseCount, Auth.Bytes);
 
     /// <summary>The part of <see cref="ResidentBytes"/> that compaction can free.</summary>
-    public long HistoryBytes { get; internal init; }
+    public long HistoryBytes => KeyMemory.HistoryChargeAt(MemoryLevel);
+
+    /// <summary>Like <see cref="ResidentBytes"/>, but with the <see cref="ResidentCost"/> of the keys.</summary>
+    public long NominalBytes => KeyMemory.NominalBytes + ObjectBytes;
+
+    /// <summary>Like <see cref="ResidentBytes"/>, but with the real size of the keys at every level.</summary>
+    public long UsedBytes => KeyMemory.CountedBytes + ObjectBytes;
+
+    /// <summary>The memory of the leases, users and roles, which is on the garbage collector's heap.</summary>
+    public long ObjectBytes => ResidentCost.Total(keyBytes: 0, LeaseCount, Auth.Bytes);
+
+    /// <summary>The part of <see cref="ProcessIndexes.Bytes"/> that this view needs.</summary>
+    public long IndexBytes => KeyMemory.Bytes;
+
+    /// <summary>The total size of the index nodes that were replaced since the state was opened.</summary>
+    public long ReplacedIndexBytes { get; internal init; }
+
+    /// <summary>The limits of the smallest member that this one knows of, at the <see cref="MemoryLevel"/>.</summary>
+    public MemberLimits Limits { get; internal init; } = MemberLimits.None;
+
+    /// <summary>The part of <see cref="HistoryBytes"/> that belongs to tenants, by their nominal share.</summary>
+    internal long TenantHistoryBytes =>
+        (long)((double)HistoryMemory.Values.Sum() * HistoryBytes / Math.Max(1, KeyMemory.NominalHistoryBytes));
 
     /// <summary>Whether rows of compacted revisions are still being deleted.</summary>
     public bool IsCompacting { get; internal init; }

@@ -115,8 +115,11 @@ sealed class KeyValueWriter(
         if (leases.Find(id) is not { } lease)
             return StoreError.LeaseNotFound;
         foreach (var key in lease.AttachedKeys)
+        {
             if (store.Find(key) is { } entry)
                 store.Delete(entry);
+            lease.Detach(key);
+        }
         Remove(lease);
         return StoreError.None;
     }
@@ -163,10 +166,9 @@ sealed class KeyValueWriter(
         var before = previous?.Change.Lease ?? 0;
         if (before == lease)
             return;
-        var stored = key.ToArray();
         if (before != 0)
-            leases.Detach(new(before), stored);
+            leases.Detach(new(before), key);
         if (lease != 0)
-            leases.Attach(new(lease), stored);
+            leases.Attach(new(lease), key);
     }
 }

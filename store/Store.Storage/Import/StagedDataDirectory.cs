@@ -34,7 +34,7 @@ public sealed class StagedDataDirectory : IDisposable
         this.identity = identity;
         this.first = first;
         Restored = restored;
-        State = StateMachine.Open(storage.Engine, new());
+        State = StateMachine.Open(storage.Engine, new() { NewClusterLevel = Protocol.FeatureLevels.Newest });
         // Each call stops after a slice.
         while (State.Apply(first.Entries, static _ => false).Count > 0) { }
     }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Store.Memory;
 using Store.Node.Memory;
 
 namespace Store.Startup;
@@ -16,20 +17,19 @@ static partial class Allocators
     /// <summary>The budget under which the process runs.</summary>
     public static MemoryBudget Budget { get; private set; } = MemoryBudget.Available;
 
-    public static void Limit(MemoryBudget memory)
+    public static HeapLimit Limit(MemoryBudget memory)
     {
         Budget = memory;
-        if (!memory.IsLimit)
-            return;
         // The runtime's default heap limit is 75% of the container's memory limit, which leaves too little memory for
         // RocksDB and the executable code.
-        var heap = Math.Min(memory.Heap, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
-        AppContext.SetData("GCHeapHardLimit", (ulong)heap);
-        GC.RefreshMemoryLimit();
+        var heap = new HeapLimit(memory);
+        if (!memory.IsLimit)
+            return heap;
         // Limit the number of malloc arenas. By default, each thread that calls RocksDB gets its own arena, and each
         // arena retains its largest freed blocks.
         _ = SetMallocOption(ArenaMax, 2);
         _ = SetMallocOption(MmapThreshold, 256 << 10);
+        return heap;
     }
 
     [LibraryImport("libc", EntryPoint = "mallopt")]

@@ -64,7 +64,7 @@ static class ClientApi
         var logger = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Store.Requests");
         ITokens tokens = options.AuthTokens is { Key: { } key, SignedTimeToLive: var timeToLive }
             ? new JsonWebTokens(node, key, timeToLive, Time)
-            : new SimpleTokens(node, options.AuthTokens.SimpleTimeToLive, options.Memory.Tokens, Time);
+            : new SimpleTokens(node, options.AuthTokens.SimpleTimeToLive, options.Memory.Work.Tokens, Time);
         var access = new AccessControl(node, tokens, options.ClientTls.ClientCertAuth, options.AuthRequirement)
         {
             Gate = CopyAccess.StartGate(options, node, logger, host.Lifetime.ApplicationStopping),

@@ -27,9 +27,11 @@ namespace Store.Startup;
 /// Hosts a member's client-facing web servers: gRPC and HTTP/1.1 on the client ports, and health checks and metrics on
 /// the metrics ports.
 /// </summary>
-sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPorts ports, StreamBufferPool buffers)
+sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPorts ports, FlowController flow)
     : IAsyncDisposable
 {
+    public FlowController Flow => flow;
+
     /// <summary>
     /// Starts the web servers. The metrics ports serve requests immediately. The client ports start serving after
     /// <see cref="Admit"/> is called.
@@ -82,7 +84,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         foreach (var port in ports.Metrics)
             port.Release();
         ports.Debug?.Release();
-        return new(applications, ports, flow.Memory.Blocks);
+        return new(applications, ports, flow);
     }
 
     static WebApplicationBuilder NewBuilder(ILoggerProvider logging)
@@ -130,7 +132,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
     }
 
     /// <inheritdoc cref="StreamBufferPool.Clear"/>
-    public void TrimMemory() => buffers.Clear();
+    public void TrimMemory() => flow.Memory.Blocks.Clear();
 
     /// <summary>Starts accepting connections on the client ports.</summary>
     public void Admit()

@@ -68,7 +68,7 @@ static class PeerPort
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "store" });
         var urls = options.ListenPeerUrls;
-        var limit = ConnectionLimit.ForOperations(options.Memory.Connections, TimeProvider.System, logger);
+        var limit = ConnectionLimit.ForOperations(options.Memory.Shared.Connections.Usual, TimeProvider.System, logger);
         builder
             .WebHost.UseKestrelCore()
             .UseSockets(sockets =>

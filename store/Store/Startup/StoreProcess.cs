@@ -29,7 +29,7 @@ namespace Store.Startup;
 /// starts the node (data directory, WAL, engine, state, event loop and peers). It accepts clients once the member is
 /// registered in the cluster. On SIGTERM or SIGINT, the process transfers leadership and shuts down in reverse order.
 /// </summary>
-public sealed class StoreProcess(ServerOptions options, ILogger logger, CancellationToken stopping)
+sealed class StoreProcess(ServerOptions options, HeapLimit heap, ILogger logger, CancellationToken stopping)
 {
     static readonly TimeSpan ReadyPollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -39,12 +39,12 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         // two-thirds fragmented. Such fragmentation is common in this process and wastes little memory, because most
         // data is in slabs. The ConserveMemory setting in Store.csproj limits the total fragmentation.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
-        Allocators.Limit(options.Memory);
+        var heap = Allocators.Limit(options.Memory);
         try
         {
             using var lines = EtcdLoggerProvider.Open(options.Log, TimeProvider.System);
             ProcessExit.FlushOnCrash(lines.Flush);
-            return await RunAsync(options, lines);
+            return await RunAsync(options, heap, lines);
         }
         catch (Exception exception)
             when (exception
@@ -78,14 +78,14 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         return (int)end.ExitCode;
     }
 
-    static async Task<int> RunAsync(ServerOptions options, EtcdLoggerProvider lines)
+    static async Task<int> RunAsync(ServerOptions options, HeapLimit heap, EtcdLoggerProvider lines)
     {
         using var logging = LoggerFactory.Create(builder => builder.SetMinimumLevel(LogLevel.Trace).AddProvider(lines));
         var logger = logging.CreateLogger("Store");
         using var signals = new StopSignals(signal => StartupLog.Stopping(logger, signal));
         try
         {
-            return await new StoreProcess(options, logger, signals.Stopping).RunMemberAsync(lines, logging);
+            return await new StoreProcess(options, heap, logger, signals.Stopping).RunMemberAsync(lines, logging);
         }
         catch (OperationCanceledException) when (signals.Stopping.IsCancellationRequested)
         {
@@ -110,7 +110,7 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
             options.ListenClientHttpUrls,
             options.ListenMetricsUrls,
             options.ReusesPorts,
-            options.Memory.Connections,
+            options.Memory.Shared.Connections.Usual,
             options.Memory.SocketBuffer,
             FileModes.Shared
         );
@@ -130,9 +130,11 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
                 logger
             ).RunAsync(serving.Token);
             var trimmer = TrimWhenIdleAsync(node, server, serving.Token);
+            var balancer = new MemoryBalancer(options.Memory, heap, node, server.Flow, ports.ClientLimit);
+            var balancing = PollingThread.RunAsync("memory balancer", balancer.Poll, serving.Token);
             var end = await ServeAsync(ports, node, server);
             await serving.CancelAsync();
-            await Task.WhenAll(compactor, trimmer);
+            await Task.WhenAll(compactor, trimmer, balancing);
             if (end is not null)
             {
                 lines.Flush();

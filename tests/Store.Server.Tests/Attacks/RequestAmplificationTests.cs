@@ -274,7 +274,7 @@ public sealed class RequestAmplificationTests
 
     [Fact]
     [Soak(Shard.Members)]
-    public async Task The_watchers_of_one_client_use_at_most_half_of_the_client_memory_budget()
+    public async Task The_watchers_of_one_client_use_the_spare_memory_and_no_more()
     {
         const int KeyBytes = 1 << 20;
         await using var store = await MemberProcess.StartSingleAsync("--memory-budget=256MiB");
@@ -290,7 +290,8 @@ public sealed class RequestAmplificationTests
                 break;
             }
         }
-        Assert.InRange(watchers, 5, new MemoryBudget(256 << 20).Clients / 2 / KeyBytes);
+        var shared = new MemoryBudget(256 << 20).Shared;
+        Assert.InRange(watchers, shared.Divide(default).Watchers / 2 / KeyBytes, shared.Total / KeyBytes);
 
         await watch.RequestStream.WriteAsync(new() { CancelRequest = new() { WatchId = 0 } }, Token);
         Assert.True(await watch.ResponseStream.MoveNext(Token));

@@ -32,7 +32,7 @@ public sealed class SilentConnectionTests : IDisposable
     public async Task A_flood_of_silent_connections_does_not_block_other_clients(bool secured)
     {
         await using var store = await MemberProcess.StartSingleAsync([Budget, .. secured ? files.Flags("server") : []]);
-        for (var i = 0; i < Memory.Connections / 4 / ConnectionLimit.PendingBytes + 100; i++)
+        for (var i = 0; i < Memory.Shared.Connections.Usual / 4 / ConnectionLimit.PendingBytes + 100; i++)
             open.Add(await ConnectAsync(store.ClientPort));
         using var http = TlsClientTests.Http(null);
         Assert.Contains(
@@ -116,7 +116,7 @@ public sealed class SilentConnectionTests : IDisposable
         var closed = new TaskCompletionSource();
         while (!closed.Task.IsCompleted)
         {
-            Assert.InRange(open.Count, 0, Memory.Connections / ConnectionLimit.PlaintextBytes);
+            Assert.InRange(open.Count, 0, Memory.Shared.Divide(default).Connections / ConnectionLimit.PlaintextBytes);
             var client = await ConnectAsync(port);
             open.Add(client);
             await SendRequestAsync(client, request);

@@ -12,8 +12,8 @@ public sealed class MemberCapacityTests
     /// <summary>The cases exceed the quota, the state limit, and the memory that a restore may use.</summary>
     [Theory]
     [InlineData(3, "--quota-backend-bytes=100000")]
-    [InlineData(60, "--quota-backend-bytes=0")]
-    [InlineData(200, "--quota-backend-bytes=0")]
+    [InlineData(310, "--quota-backend-bytes=0")]
+    [InlineData(600, "--quota-backend-bytes=0")]
     public void A_restore_rejects_what_a_dry_run_rejects(int keys, string quota)
     {
         var member = CommandLine.Read(["--memory-budget=256MiB", quota]);

@@ -35,7 +35,7 @@ public sealed class MemoryBudgetTests
         long budget,
         double descriptors,
         int files
-    ) => Assert.Equal(files, new MemoryBudget(budget * MiB).OpenFiles(descriptors));
+    ) => Assert.Equal(files, new MemoryBudget(budget * MiB).Engine.OpenFiles(descriptors));
 
     /// <summary>The .NET runtime reports three quarters of the container's memory limit as available.</summary>
     [Theory]
@@ -56,13 +56,63 @@ public sealed class MemoryBudgetTests
     public void The_shares_fit_in_the_budget_and_leave_room_for_keys(long budget, bool isLimit)
     {
         var m = new MemoryBudget(budget * MiB, isLimit);
-        long[] heap = [m.Headroom, 2 * m.State, 2 * m.Values, m.Events, m.Log, m.Clients, m.Responses];
-        heap = [.. heap, m.Connections, m.Peers, m.Diagnostics, m.Tokens];
-        Assert.All(heap, share => Assert.True(share > 0));
-        Assert.InRange(heap.Sum() + m.Engine + m.Runtime, m.Bytes - 1, m.Bytes);
-        Assert.InRange(m.State, m.Bytes / 24, m.Bytes / 2);
+        var shared = m.Shared;
+        Assert.Equal(m.Bytes, m.Runtime + m.Engine.Total + m.Work.Total + shared.Total);
+        Assert.All([shared.Clients, shared.Connections, shared.Values], share =>
+            Assert.InRange(share.Min, 1, share.Usual)
+        );
+        Assert.InRange(m.State, m.FirstLevel.State, m.Bytes / 2);
+        Assert.InRange(m.StateCeiling, 2 * m.State, m.Heap);
         // The limit must fit the response to the largest possible put, whose previous value is counted twice.
-        Assert.True(m.ResponsesPerClient > 2 * 1536 * 1024 + 1024);
+        Assert.True(m.Work.ResponsesPerClient > 2 * 1536 * 1024 + 1024);
+    }
+
+    /// <summary>The values are those of the metric in version 0.1.0.</summary>
+    [Theory]
+    [InlineData(256, 13_098_314)]
+    [InlineData(512, 39_612_875)]
+    [InlineData(2_048, 198_700_237)]
+    [InlineData(20_000, 3_897_758_127)]
+    public void The_state_limit_of_the_first_level_is_that_of_its_release(long budget, long limit) =>
+        Assert.Equal(limit, new MemoryBudget(budget * MiB).LimitsWith(0).At(FeatureLevels.First).StateBytes);
+
+    [Theory]
+    [InlineData(256)]
+    [InlineData(4_096)]
+    public void The_classes_never_exceed_the_shared_memory_once_each_keeps_to_its_limit(long budget)
+    {
+        var shared = new MemoryBudget(budget * MiB).Shared;
+        var random = new Random(1);
+        for (var i = 0; i < 10_000; i++)
+        {
+            var used = new MemoryUsage(Some(), Some(), Some());
+            used = used with { Watchers = Math.Min(used.Watchers, shared.Divide(used).Watchers) };
+            used = used with { Connections = Math.Min(used.Connections, shared.Divide(used).Connections) };
+            var limits = shared.Divide(used);
+
+            Assert.InRange(limits.Clients, shared.Clients.Min, shared.Clients.Usual);
+            Assert.InRange(limits.Connections, shared.Connections.Min, shared.Total);
+            Assert.InRange(limits.Values, shared.Values.Min, shared.Values.Usual);
+            var total = used.State + used.Connections + used.Watchers + limits.Clients + 2 * limits.Values;
+            Assert.InRange(total, 0, shared.Total);
+        }
+
+        long Some() => random.Next(4) == 0 ? 0 : random.NextInt64(shared.Spare);
+    }
+
+    [Fact]
+    public void Watchers_get_what_keys_and_the_cache_leave_and_connections_take_their_share_back()
+    {
+        var budget = new MemoryBudget(1_024 * MiB);
+        var shared = budget.Shared;
+        var idle = shared.Divide(default);
+        var watching = shared.Divide(new MemoryUsage(State: 0, Connections: 0, idle.Watchers));
+        var full = shared.Divide(new MemoryUsage(budget.State, Connections: 0, Watchers: 0));
+
+        Assert.InRange(idle.Watchers, budget.State * 3 / 2, shared.Spare);
+        Assert.Equal((shared.Values.Usual, shared.Values.Min), (idle.Values, watching.Values));
+        Assert.Equal(shared.Connections.Usual, watching.Connections);
+        Assert.Equal(idle.Watchers - budget.State, full.Watchers);
     }
 
     [Fact]

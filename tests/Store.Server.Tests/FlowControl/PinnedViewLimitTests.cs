@@ -6,6 +6,7 @@ namespace Store.Server.Tests;
 public sealed class PinnedViewLimitTests
 {
     const long IndexBytes = 8 << 20;
+    const long BytesPerChange = 1 << 10;
 
     readonly PinnedViewLimit reads = new(maxBytes: 10 << 20);
     readonly List<int> aborted = [];
@@ -31,8 +32,21 @@ public sealed class PinnedViewLimitTests
     {
         var (limit, noisy) = (new PinnedViewLimit(maxBytes: 3 * IndexBytes), new Rpc.FlowControl.Client("noisy"));
         foreach (var n in Enumerable.Range(0, 6))
-            limit.Add(() => (100_000 * n, IndexBytes), () => aborted.Add(n), n == 1 ? new("quiet") : noisy);
+            limit.Add(
+                () => (100_000 * n * BytesPerChange, IndexBytes),
+                () => aborted.Add(n),
+                n == 1 ? new("quiet") : noisy
+            );
         Assert.Equal([2, 3], aborted);
+    }
+
+    [Fact]
+    public void No_read_is_aborted_while_little_memory_is_really_retained()
+    {
+        reads.RetainedBytes = () => 1 << 20;
+        for (var n = 0; n < 5; n++)
+            Begin(n, changes: 100_000 * n);
+        Assert.Empty(aborted);
     }
 
     [Fact]
@@ -53,7 +67,7 @@ public sealed class PinnedViewLimitTests
             {
                 later.Start();
                 later.Join(TimeSpan.FromMilliseconds(200));
-                return (100_000, IndexBytes);
+                return (100_000 * BytesPerChange, IndexBytes);
             },
             () => aborted.Add(1)
         );
@@ -61,5 +75,6 @@ public sealed class PinnedViewLimitTests
         Assert.Empty(aborted);
     }
 
-    IDisposable Begin(int number, long changes) => reads.Add(() => (changes, IndexBytes), () => aborted.Add(number));
+    IDisposable Begin(int number, long changes) =>
+        reads.Add(() => (changes * BytesPerChange, IndexBytes), () => aborted.Add(number));
 }

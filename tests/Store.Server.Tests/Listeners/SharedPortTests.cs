@@ -45,7 +45,7 @@ public sealed class SharedPortTests : IAsyncLifetime
         var port = new SharedPort(
             await sockets.BindAsync(new IPEndPoint(IPAddress.Loopback, 0), Token),
             [ClientProtocol.Http1, ClientProtocol.Http2],
-            ConnectionLimit.ForClients(MemoryBudget.Default.Connections, time, NullLogger.Instance),
+            ConnectionLimit.ForClients(MemoryBudget.Default.Shared.Connections.Usual, time, NullLogger.Instance),
             time,
             NullLogger.Instance
         );

@@ -22,16 +22,16 @@ public sealed class MemorySharesTests
         await cluster.StartAsync(0, cluster.Options(0, [0]) with { Memory = Budget, UnsafeNoSync = true });
         var loop = cluster[0].Loop;
         var value = ByteString.CopyFrom(new byte[ValueBytes]);
-        for (var i = 0; i < Budget.Values * 5 / 4 / ValueBytes; i++)
+        for (var i = 0; i < Budget.Shared.Values.Usual * 5 / 4 / ValueBytes; i++)
         {
             var put = new PutRequest { Key = ByteString.CopyFromUtf8($"k{i}"), Value = value };
             Assert.Equal(StoreError.None, (await loop.ProposeAsync(new() { Put = put })).Error);
         }
 
-        AssertFillsShare(Budget.Values, await loop.QueryAsync(replica => replica.State.CachedBytes));
+        AssertFillsShare(Budget.Shared.Values.Usual, await loop.QueryAsync(replica => replica.State.CachedBytes));
         var view = loop.View;
         var events = Enumerable.Range(1, (int)view.Revision.Value).Count(n => view.Events.InMemory(new(n)));
-        AssertFillsShare(Budget.Events, (long)events * ValueBytes);
+        AssertFillsShare(Budget.Work.Events, (long)events * ValueBytes);
     }
 
     /// <summary>RocksDB writes its effective options at the start of its LOG file.</summary>
@@ -44,8 +44,8 @@ public sealed class MemorySharesTests
         await cluster.StopAsync(0);
         var file = Assert.Single(Directory.GetFiles(options.DataDirectory, "LOG", SearchOption.AllDirectories));
         var log = await File.ReadAllTextAsync(file, Cancellation);
-        Assert.Contains($"write_buffer_size: {Budget.Memtable}\n", log, StringComparison.Ordinal);
-        Assert.Contains($"capacity : {Budget.Blocks}\n", log, StringComparison.Ordinal);
+        Assert.Contains($"write_buffer_size: {Budget.Engine.Memtable}\n", log, StringComparison.Ordinal);
+        Assert.Contains($"capacity : {Budget.Engine.Blocks}\n", log, StringComparison.Ordinal);
     }
 
     static void AssertFillsShare(long share, long bytes) => Assert.InRange(bytes, share * 9 / 10, share * 21 / 20);

@@ -48,7 +48,7 @@ sealed class TenantCheck(World world)
                 throw Failure(member, $"still stores the rows {string.Join(' ', leaked)}");
             var rebuilt = member.Disk.Engine.Fork();
             rebuilt.Save([]);
-            if (StateMachine.Open(rebuilt, world.StateOptions).View.ResidentBytes != view.ResidentBytes)
+            if (StateMachine.Open(rebuilt, world.StateOptions).View.NominalBytes != view.NominalBytes)
                 throw Failure(member, "has a key index that differs from the stored rows");
         }
     }

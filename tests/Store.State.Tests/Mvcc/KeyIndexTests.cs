@@ -1,23 +1,22 @@
+using Google.Protobuf;
 using Store.State.Mvcc;
 using Xunit;
 
 namespace Store.State.Tests;
 
 /// <summary>
-/// Compares the packed key index with a sorted dictionary. All keys and their metadata must still match after leaf
-/// nodes split, merge or change their common prefix.
+/// Compares the key index with a sorted dictionary. All keys and their metadata must still match after leaf
+/// nodes split or merge.
 /// </summary>
-[Collection<MemoryMeasurements>]
 public sealed class KeyIndexTests
 {
+    const int RowDigits = 2 * OlderRow.Bytes;
+
     static readonly Comparer<byte[]> Order = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    [Tier2]
     public void The_index_matches_a_sorted_dictionary_after_random_changes(int seed)
     {
         var random = new Random(seed);
@@ -28,30 +27,42 @@ public sealed class KeyIndexTests
             // Update some keys frequently, so that they accumulate many revisions.
             var isHot = random.Next(5) == 0;
             var key = isHot ? Bytes($"/registry/{(char)('a' + random.Next(26))}") : Key(random);
-            if (random.Next(isHot ? 30 : 3) == 0)
+            var exists = model.TryGetValue(key, out var old);
+            if (exists && random.Next(isHot ? 30 : 2) == 0)
             {
                 index.Remove(key);
                 model.Remove(key);
-                continue;
             }
-            var older =
-                index.Find(key) is { } old && random.Next(20) > 0
-                    ? old.Older.With(new(old.Id, old.Tombstone))
-                    : default;
-            var change = Change(random, step);
-            index.Set(key, change, older);
-            model[key] = (change, Convert.ToHexString(older.Bytes));
+            else if (exists && old.Older.Length > 0 && random.Next(20) == 0)
+            {
+                var kept = random.Next(old.Older.Length / RowDigits);
+                index.Trim(key, kept);
+                model[key] = (old.Change, old.Older[^(kept * RowDigits)..]);
+            }
+            else
+            {
+                var (change, keepsHistory) = (Change(random, step), random.Next(20) > 0);
+                index.Set(key, change, keepsHistory);
+                model[key] = (change, exists && keepsHistory ? old.Older + Hex(old.Change) : "");
+            }
             if (random.Next(50) == 0)
                 index.Freeze();
             if (step % 1000 != 0)
                 continue;
             AssertSame(model, index);
             var chunks = SavedIndex.Serialize(index.Freeze(), step).Select(chunk => chunk.ToArray());
-            var read = new KeyIndex();
-            read.Load(SavedIndex.Read(chunks, (0, step))!.Value.Leaves);
+            var read = SavedIndex.Read(chunks, (0, step))!.Value.Index;
             AssertSame(model, read);
+            index = step % 3000 == 0 ? read : index;
         }
-        AssertSame(model, index);
+        foreach (var key in model.Keys.OrderBy(_ => random.Next()).ToList())
+        {
+            index.Remove(key);
+            model.Remove(key);
+            if (model.Count % 500 == 0)
+                AssertSame(model, index);
+        }
+        Assert.Equal(new KeyIndex().Memory, index.Memory);
     }
 
     [Fact]
@@ -59,7 +70,11 @@ public sealed class KeyIndexTests
     {
         var index = new KeyIndex();
         for (var n = 0; n < 1000; n++)
-            index.Set(Bytes($"/a/{n:D4}"), new(new(new(2 + n), 0), 2 + n, 1, 0, 5, Tombstone: false), default);
+            index.Set(
+                Bytes($"/a/{n:D4}"),
+                new(new(new(2 + n), 0), 2 + n, 1, 0, 5, Tombstone: false),
+                keepsHistory: false
+            );
         var view = index.Freeze();
         for (var n = 0; n < 1000; n++)
             index.Remove(Bytes($"/a/{n:D4}"));
@@ -73,11 +88,16 @@ public sealed class KeyIndexTests
         var index = new KeyIndex();
         var change = new KeyChange(new(new(2), 0), 2, 1, 0, 5, Tombstone: false);
         for (var n = 0; n < 300; n++)
-            index.Set([.. Bytes($"{n % 100:D3}"), .. new byte[n % 10 == 0 ? 1_000_000 : n / 100]], change, default);
+            index.Set(
+                [.. Bytes($"{n % 100:D3}"), .. new byte[n % 10 == 0 ? 1_000_000 : n / 100]],
+                change,
+                keepsHistory: false
+            );
         Update();
-        var before = GC.GetAllocatedBytesForCurrentThread();
         Update();
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 90 * 64_000);
+        var before = index.ReplacedBytes;
+        Update();
+        Assert.InRange(index.ReplacedBytes - before, 0, 90 * 64_000);
 
         void Update()
         {
@@ -85,30 +105,13 @@ public sealed class KeyIndexTests
             {
                 index.Freeze();
                 if (n % 10 != 0)
-                    index.Set(Bytes($"{n:D3}"), change, default);
+                    index.Set(Bytes($"{n:D3}"), change, keepsHistory: false);
             }
         }
     }
 
     [Fact]
-    public void A_command_with_many_changes_does_not_copy_unchanged_keys()
-    {
-        var index = new KeyIndex();
-        var change = new KeyChange(new(new(2), 0), 2, 1, 0, 5, Tombstone: false);
-        for (var n = 0; n < 40_000; n++)
-            index.Set([.. Bytes($"{n:D5}"), .. new byte[400]], change, default);
-        var before = SavedIndex.Leaves(index.Freeze()).ToHashSet();
-        for (var n = 0; n < 20_000; n++)
-            index.Set("hot"u8, change, default);
-        Assert.InRange(SavedIndex.Leaves(index.Root).Count(before.Contains), before.Count / 2, before.Count);
-    }
-
-    /// <summary>
-    /// Loading allocates almost nothing except the index, so the number of allocated bytes approximates the size of the
-    /// index.
-    /// </summary>
-    [Fact]
-    public void A_50_byte_key_uses_less_than_50_bytes_and_no_separate_object()
+    public void A_50_byte_key_uses_less_than_32_bytes_and_no_object()
     {
         const int keys = 100_000;
         var random = new Random(1);
@@ -116,42 +119,50 @@ public sealed class KeyIndexTests
         for (var n = 2; n < keys + 2; n++)
         {
             var key = Bytes($"/registry/pods/namespace-{random.Next(100):D3}/workload-{random.NextInt64() >> 15:x12}");
-            written.Set(key, new(new(new(n), 0), n, 1, 0, 512, Tombstone: false), default);
+            written.Set(key, new(new(new(n), 0), n, 1, 0, 512, Tombstone: false), keepsHistory: false);
         }
 
         var chunks = SavedIndex.Serialize(written.Freeze(), keys).Select(chunk => chunk.ToArray()).ToList();
-        var before = GC.GetAllocatedBytesForCurrentThread() - chunks.Sum(chunk => chunk.Length);
-        var leaves = SavedIndex.Read(chunks, (0, keys))!.Value.Leaves;
-        var read = new KeyIndex();
-        read.Load(leaves);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var read = SavedIndex.Read(chunks, (0, keys))!.Value.Index;
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 50 * keys);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4 * keys);
         Assert.Equal(keys, read.Root.Live);
-        Assert.InRange(leaves.Count, 1, keys / 32);
+        Assert.All([written, read], index => Assert.InRange(index.Memory.Bytes, 0, 32 * keys));
     }
 
-    /// <summary>
-    /// Many separate long-lived arrays would fragment the heap as they are freed. The garbage collector can compact the
-    /// heap only during a blocking collection.
-    /// </summary>
     [Fact]
-    public void Randomly_updated_keys_are_stored_in_few_slabs_with_little_wasted_space()
+    public void Hidden_spans_are_left_out_of_lookups_counts_and_walks()
     {
-        const int keys = 100_000;
-        var random = new Random(1);
         var index = new KeyIndex();
-        for (var n = 2; n < 5 * keys; n++)
-        {
-            index.Set(Bytes($"/k/{random.Next(keys):D6}"), new(new(new(n), 0), n, 1, 0, 5, Tombstone: false), default);
-            if (n % 50 == 0)
-                index.Freeze();
-        }
+        for (var n = 0; n < 1000; n++)
+            index.Set(Bytes($"{n:D3}"), new(new(new(2), 0), 2, 1, 0, 5, Tombstone: false), keepsHistory: false);
+        KeySpan[] hidden = [Span("\0", "010"), Span("100", "300"), Span("300", "301"), new(Machine.Text("900"), null)];
+        var root = index.Root with { Hidden = hidden };
+        var found = new CollectingVisitor([]);
 
-        var packed = SavedIndex.Leaves(index.Root).Select(leaf => leaf.Packed).ToList();
-        var arrays = packed.Select(leaf => leaf.Memory).Distinct().ToList();
-        var live = packed.Sum(leaf => leaf.Bytes.Length);
-        Assert.InRange(arrays.Count, 1, packed.Count / 10);
-        Assert.InRange(arrays.Sum(array => array.Length), live, live * 3 / 2);
+        IndexReader.Walk(root, new("005"u8, [0]), 2, descending: true, ref found);
+
+        var expected = Enumerable
+            .Range(10, 890)
+            .Where(n => n is < 100 or > 300)
+            .Reverse()
+            .Select(n => Bytes($"{n:D3}"));
+        Assert.Equal(expected, found.Found.Select(entry => entry.Key));
+        Assert.Equal(50 + 99, IndexReader.Count(root, new("050"u8, "400"u8), 2));
+        Assert.Equal(
+            (false, true),
+            (IndexReader.Find(root, "300"u8).HasValue, IndexReader.Find(root, "301"u8).HasValue)
+        );
+
+        static KeySpan Span(string from, string to) => new(ByteString.CopyFromUtf8(from), ByteString.CopyFromUtf8(to));
+    }
+
+    static string Hex(KeyChange change)
+    {
+        var row = new byte[OlderRow.Bytes];
+        new OlderRow(change.Id, change.Tombstone).Write(row);
+        return Convert.ToHexString(row);
     }
 
     static void AssertSame(SortedDictionary<byte[], (KeyChange Change, string Older)> model, KeyIndex index)

@@ -23,7 +23,8 @@ public sealed class StateSizeTests
 
         var size = StateSize.Of(name => pairs.GetValueOrDefault(name) ?? [], markCompacted);
 
-        var restored = machine.Restored(markCompacted ? RestoreOptions.Default : new(0, MarkCompacted: false)).View;
+        var engine = machine.Restored(markCompacted ? RestoreOptions.Default : new(0, MarkCompacted: false)).Engine;
+        var restored = StateMachine.Open(engine, new() { NewClusterLevel = Protocol.FeatureLevels.Newest }).View;
         Assert.Equal(new StateSize(KeyAndLeaseBytes(restored), restored.LiveBytes), size);
     }
 
@@ -38,7 +39,7 @@ public sealed class StateSizeTests
         var bytes = KeyAndLeaseBytes(machine.View);
 
         Assert.Throws<StateTooLargeException>(() =>
-            StateMachine.Open(machine.Engine, new() { CeilingBytes = bytes - 1 })
+            StateMachine.Open(machine.Engine, new() { CeilingBytes = machine.View.UsedBytes / 2 })
         );
         Assert.Equal(bytes, StateSize.Of(machine.Engine).MemoryBytes);
     }
@@ -65,9 +66,10 @@ public sealed class StateSizeTests
                 return new BackendPair(key, pair.ToByteArray());
             });
 
-        var size = StateSize.Of(name => name == "key" ? rows : [], markCompacted: true);
+        var size = StateSize.Of(name => name == "key" ? rows : [], markCompacted: true, maxIndexBytes: 1 << 20);
 
-        Assert.InRange((double)size.MemoryBytes / Count / ResidentCost.ForLiveKey(22, lease: 0), 0.99, 1.01);
+        var exact = StateSize.Of(name => name == "key" ? rows : [], markCompacted: true, long.MaxValue);
+        Assert.InRange((double)size.MemoryBytes / exact.MemoryBytes, 0.99, 1.01);
     }
 
     static long KeyAndLeaseBytes(StateView view) => view.ResidentBytes - ResidentCost.Total(0, 0, view.Auth.Bytes);

@@ -59,7 +59,7 @@ public sealed class RestoredIndexTests
     public void An_index_above_the_limit_stops_the_restore_even_if_its_keys_are_deleted_later()
     {
         BackendPair[] rows = [Put(2, "a"), Put(3, "b"), Delete(4, "a"), Delete(5, "b")];
-        var peak = 2 * ResidentCost.ForLiveKey(keyBytes: 1, lease: 0);
+        var peak = StateSize.Of(name => name == "key" ? rows[..2] : [], markCompacted: true).MemoryBytes;
         var reported = default(StateSize);
         var options = RestoreOptions.Default with { MaxIndexBytes = peak - 1, RequireRoom = size => reported = size };
 
@@ -80,12 +80,11 @@ public sealed class RestoredIndexTests
     [Fact]
     public void A_new_key_takes_the_rank_of_the_last_deleted_key()
     {
-        var builder = new IndexBuilder(compacted: long.MaxValue);
-        var revision = 1;
-        foreach (var (key, isDelete) in new[] { ("a", false), ("b", false), ("a", true), ("c", false) })
-            builder.Add(Machine.Text(key).Span, new(RowId.FirstOf(++revision), 0, 0, isDelete ? 0 : 7, 0, isDelete));
+        var ranks = new KeyRanks();
+        foreach (var (key, isDelete) in new[] { ("a", false), ("b", false), ("a", true), ("c", false), ("d", false) })
+            ranks.OnChanged(Machine.Text(key).Span, wasLive: isDelete, isLive: !isDelete);
 
-        Assert.Equal("c"u8.ToArray(), Assert.Single(builder.FirstKeysOfLeases()).Key);
+        Assert.Equal((1, 0, 2), (ranks["b"u8], ranks["c"u8], ranks["d"u8]));
     }
 
     [Theory]
@@ -101,14 +100,14 @@ public sealed class RestoredIndexTests
         var expected = current.Concat(rows.Where(row => row.Id.Main.Value > compacted)).Select(row => row.Id).Order();
         using var view = new Machine(engine: Restore(RandomRows(), new(0, MarkCompacted: false))).View.Pin();
 
-        var surviving = new SurvivingRows(view.Reader.Root, compacted, minWindow);
+        using var surviving = new SurvivingRows(view.Reader.Root, compacted, minWindow);
 
         Assert.Equal(expected.ToList(), rows.Select(row => row.Id).Where(surviving.Contains).ToList());
     }
 
     /// <summary>
     /// Returns changes to keys with long histories, keys that differ only in trailing zeros, and keys that exceed a
-    /// leaf or a slab. Revision 1,001 and the last revision are deletions.
+    /// leaf or a chunk. Revision 1,001 and the last revision are deletions.
     /// </summary>
     static IEnumerable<BackendPair> RandomRows()
     {
@@ -168,9 +167,9 @@ public sealed class RestoredIndexTests
         using var pinned = view.Pin();
         return
         [
-            .. SavedIndex
+            .. IndexReader
                 .Leaves(pinned.Reader.Root)
-                .SelectMany(leaf => Enumerable.Range(0, leaf.Count).Select(leaf.At))
+                .SelectMany(leaf => leaf)
                 .Select(entry =>
                     (Convert.ToHexString(entry.Key), entry.Change, Convert.ToHexString(entry.Older.Bytes))
                 ),

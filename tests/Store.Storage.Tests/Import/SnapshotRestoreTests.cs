@@ -187,7 +187,7 @@ public sealed class SnapshotRestoreTests : IDisposable
             RequireRoom = size => throw new InvalidOperationException($"{size}"),
         };
         Assert.Equal(
-            $"{StateSize.Of(name => name == "key" ? Rows(100) : [], markCompacted: true)}",
+            $"{StateSize.Of(name => name == "key" ? Rows(100) : [], markCompacted: true, maxIndexBytes)}",
             Assert.Throws<InvalidOperationException>(() => Restore(Rows(100), options)).Message
         );
         Assert.Empty(Directory.GetFileSystemEntries(Target));
