@@ -6,7 +6,6 @@ using Store.Protocol.History;
 using Store.State.EtcdFormat;
 using Store.State.History;
 using Store.State.Mvcc;
-using Store.State.StateMachines;
 using Store.State.Views;
 using Store.Storage.Engine;
 
@@ -38,7 +37,7 @@ sealed class RestoredRange : IDisposable
         this.directory = directory;
         this.space = space;
         this.engine = engine;
-        view = StateMachine.Open(engine, new()).View.Pin();
+        view = ScratchState.Default.Open(engine).Pin();
         History = new(view, plan.Chain[^1].Time.ToUnixTimeMilliseconds())
         {
             Scope = HistoryScope.Retained(view.View, key, rangeEnd),
@@ -98,7 +97,7 @@ sealed class RestoredRange : IDisposable
                 key,
                 rangeEnd
             );
-            StateRestore.Run(
+            ScratchState.Default.Restore(
                 bucket => bucket == BucketChunk.Rows ? range(bucket).Select(Admit) : range(bucket),
                 new(BumpRevision: 0, MarkCompacted: false)
                 {

@@ -4,7 +4,6 @@ using Store.Backup.Format;
 using Store.Backup.Restore;
 using Store.Backup.Scratch;
 using Store.State.EtcdFormat;
-using Store.State.StateMachines;
 using Store.Storage;
 using Store.Storage.Engine;
 
@@ -18,6 +17,8 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
 {
     /// <summary>Returns the member's lineage in a directory.</summary>
     public Func<string, Lineage> LineageIn { get; init; } = _ => Lineage.Unknown;
+
+    public ScratchState State { get; init; } = ScratchState.Default;
 
     /// <summary>Runs a restore verification.</summary>
     /// <param name="reference">
@@ -101,23 +102,18 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
         }
     }
 
-    static string? Restore(
-        UnpackedBackups unpacked,
-        string directory,
-        Manifest? compared,
-        CancellationToken cancellationToken
-    )
+    string? Restore(UnpackedBackups unpacked, string directory, Manifest? compared, CancellationToken cancellationToken)
     {
         // A data directory would also allocate WAL segments, for which no scratch space is reserved.
         using var engine = RocksEngine.Open(directory, new());
         // The hash depends on the compacted revision, which may have risen since the member computed the hash.
         var backend = compared is null ? unpacked.Backend : unpacked.CompactedAt(compared.Compacted);
-        StateRestore.Run(
+        State.Restore(
             bucket => ReadBackups(backend.Read(bucket), cancellationToken),
             new(BumpRevision: 0, MarkCompacted: false) { FormerLeases = backend.FormerLeases },
             engine
         );
-        var view = StateMachine.Open(engine, new()).View;
+        var view = State.Open(engine);
         if (view.Revision.Value != unpacked.Plan.Until)
             return $"the restored database is at revision {view.Revision} instead of {unpacked.Plan.Until}";
         if (compared is null)

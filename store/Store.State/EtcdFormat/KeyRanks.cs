@@ -16,6 +16,8 @@ sealed class KeyRanks
 
     public int this[ReadOnlySpan<byte> key] => (int)ranks.Find(key)!.Value.Change.Version;
 
+    public void Free() => ranks.Clear();
+
     public void OnChanged(ReadOnlySpan<byte> key, bool wasLive, bool isLive)
     {
         if (wasLive && !isLive)

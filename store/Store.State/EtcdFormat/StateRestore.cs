@@ -333,6 +333,9 @@ public sealed class StateRestore
         engine.Write(batch.Writes);
         if (rows > 0)
             SaveIndex(revision);
+        // The caller may open the state next, which needs the same memory again.
+        keys.Free();
+        ranks?.Free();
         return new(new(revision), new(snapshot), rows, leases, DroppedAlarms: 0) { Size = size };
     }
 

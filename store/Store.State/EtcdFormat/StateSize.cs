@@ -58,7 +58,9 @@ public readonly record struct StateSize(long MemoryBytes, long DataBytes)
             if (entry.Change.Lease != 0)
                 attachments.Add(entry.Change.Lease, entry.Key);
         });
-        return index.Memory.WithAttachments(attachments.Bytes);
+        var memory = index.Memory.WithAttachments(attachments.Bytes);
+        attachments.Clear();
+        return memory;
     }
 
     /// <summary>Samples all keys, and indexes the first ones.</summary>

@@ -47,6 +47,8 @@ sealed class LeaseKeys
         return page.Keys;
     }
 
+    public void Clear() => index.Clear();
+
     static byte[] Stored(long set, ReadOnlySpan<byte> key)
     {
         var stored = new byte[sizeof(long) + key.Length];

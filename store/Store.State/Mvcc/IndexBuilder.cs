@@ -46,6 +46,9 @@ sealed class IndexBuilder(long compacted)
         return SavedIndex.Serialize(index.Keys.Root, revision);
     }
 
+    /// <summary>Frees the index. The builder cannot be used afterward.</summary>
+    public void Free() => index.Keys.Clear();
+
     /// <summary>Removes the keys that a compaction discards if the state has reached the given revision.</summary>
     public void RemoveDeleted(long revision)
     {

@@ -105,6 +105,18 @@ sealed class KeyIndex
     /// <summary>Removes a key, which must exist.</summary>
     public void Remove(ReadOnlySpan<byte> key) => Apply(key, new Edit(EditKind.Remove, default));
 
+    /// <summary>Removes all keys. Without readers, their memory is freed before the index is collected.</summary>
+    public void Clear()
+    {
+        if (isChanging)
+            return;
+        isChanging = true;
+        RetireAll(root);
+        root = nodes.Leaf(default, maxMod: 0);
+        memory.EndChange();
+        isChanging = false;
+    }
+
     void Apply(ReadOnlySpan<byte> key, in Edit edit)
     {
         isChanging = true;

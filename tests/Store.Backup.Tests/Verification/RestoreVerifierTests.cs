@@ -59,6 +59,31 @@ public sealed class RestoreVerifierTests
         Assert.NotNull((await verifier.RunAsync(BackedUpMachine.DirectoryPath, wrong, cancellationToken)).Problem);
     }
 
+    [Fact]
+    public async Task A_verification_whose_keys_exceed_the_memory_fails_without_blaming_the_backup()
+    {
+        var cancellationToken = TestContext.Current.CancellationToken;
+        using var backups = new BackedUpMachine();
+        backups.Machine.Put(new string('k', 10_000));
+        await backups.TakeFullAsync(cancellationToken);
+        var verifier = new RestoreVerifier(
+            backups.Catalog,
+            new(backups.Target, null),
+            backups.Scratch,
+            TimeProvider.System
+        )
+        {
+            State = new(maxBytes: 5_000),
+        };
+
+        var failure = await Assert.ThrowsAsync<BackupException>(() =>
+            verifier.RunAsync(BackedUpMachine.DirectoryPath, null, cancellationToken)
+        );
+
+        Assert.Equal(BackupFailure.Full, failure.Failure);
+        Assert.Contains("memory limit", failure.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>The sizes do not change, so only the modification times in the listing reveal the change.</summary>
     [Fact]
     public async Task Restore_verification_fails_after_all_manifests_are_overwritten()
