@@ -16,8 +16,12 @@ sealed class GatewayForwarder : IConsoleBackend, IDisposable
     /// <summary>Only sets the Host header, because every connection goes through the tunnel.</summary>
     const string Origin = "http://127.0.0.1";
 
+    const string WrongPassword = "invalid user ID or password";
+
     readonly HttpClient member;
-    readonly string? rootPassword;
+
+    /// <summary>Discarded once it is rejected, because each attempt delays the other logins from this host.</summary>
+    string? rootPassword;
     string? rootToken;
 
     /// <param name="rootPassword">The password to authenticate with, or <c>null</c> to leave that to the page.</param>
@@ -73,7 +77,7 @@ sealed class GatewayForwarder : IConsoleBackend, IDisposable
     {
         for (var isRetry = false; ; isRetry = true)
         {
-            if (request.AsRoot && (isRetry || rootToken is null))
+            if (request.AsRoot && rootPassword is not null && (isRetry || rootToken is null))
                 rootToken = await AuthenticateAsync(cancellation);
             using var forwarded = new HttpRequestMessage(request.Method, Origin + request.Path);
             forwarded.Content = request.Body.Length > 0 ? new ByteArrayContent(request.Body) : null;
@@ -91,9 +95,15 @@ sealed class GatewayForwarder : IConsoleBackend, IDisposable
     {
         using var login = new StringContent(JsonSerializer.Serialize(new { name = "root", password = rootPassword }));
         using var reply = await member.PostAsync(new Uri(Origin + "/v3/auth/authenticate"), login, cancellation);
-        return reply.IsSuccessStatusCode
-            ? JsonNode.Parse(await reply.Content.ReadAsStringAsync(cancellation))?["token"]?.ToString()
-            : null;
+        var body = await reply.Content.ReadAsStringAsync(cancellation);
+        if (reply.IsSuccessStatusCode)
+            return JsonNode.Parse(body)?["token"]?.ToString();
+        if (body.Contains(WrongPassword, StringComparison.Ordinal))
+        {
+            rootPassword = null;
+            Terminal.Note("warning: root's password has been changed; log in on the page, or run the command again");
+        }
+        return null;
     }
 
     public void Dispose() => member.Dispose();

@@ -131,6 +131,26 @@ public sealed class ConsoleProxyTests : IDisposable
         Assert.Contains("the tunnel is closed", (string?)error["message"], StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_rejected_password_is_not_sent_again()
+    {
+        var logins = 0;
+        await using var proxy = await ServeAsync(token => ConnectAsync(RejectLogin, token), rootPassword: "old");
+        using var browser = new HttpClient();
+        Assert.True(await OpenAsync(browser, proxy));
+
+        for (var i = 0; i < 3; i++)
+            Assert.Equal("member", await browser.GetStringAsync(new Uri(proxy.Link, "/v3/kv/range"), Cancellation));
+
+        Assert.Equal(1, logins);
+
+        (int, string) RejectLogin()
+        {
+            Interlocked.Increment(ref logins);
+            return (400, """{"message":"etcdserver: authentication failed, invalid user ID or password"}""");
+        }
+    }
+
     [Theory]
     [InlineData("{", 1, HttpStatusCode.BadRequest)]
     [InlineData("[]", 1, HttpStatusCode.BadRequest)]
@@ -168,8 +188,11 @@ public sealed class ConsoleProxyTests : IDisposable
         return ConsoleListener.StartAsync(new("console", new(), member), Cancellation);
     }
 
-    /// <summary>Opens a connection to a server that issues a token, and reports whether a request has it.</summary>
-    static async Task<Stream> ConnectAsync(CancellationToken cancellation)
+    static Task<Stream> ConnectAsync(CancellationToken cancellation) =>
+        ConnectAsync(() => (200, """{"token":"issued"}"""), cancellation);
+
+    /// <summary>Opens a connection to a server that responds to logins, and reports a request's token.</summary>
+    static async Task<Stream> ConnectAsync(Func<(int Status, string Body)> logIn, CancellationToken cancellation)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -181,20 +204,20 @@ public sealed class ConsoleProxyTests : IDisposable
         async Task RespondAsync(TcpClient server)
         {
             using var reader = new StreamReader(server.GetStream());
-            var body = "member";
+            var (status, body) = (200, "member");
             while (await reader.ReadLineAsync(cancellation) is { } line)
             {
                 if (line.Contains("/v3/auth/authenticate", StringComparison.Ordinal))
-                    body = """{"token":"issued"}""";
+                    (status, body) = logIn();
                 if (line == "Authorization: issued")
                     body = "root";
                 if (line.Length > 0)
                     continue;
                 await server.Client.SendAsync(
-                    Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\n\r\n{body}"),
+                    Encoding.ASCII.GetBytes($"HTTP/1.1 {status} OK\r\nContent-Length: {body.Length}\r\n\r\n{body}"),
                     cancellation
                 );
-                body = "member";
+                (status, body) = (200, "member");
             }
         }
     }

@@ -44,7 +44,8 @@ public sealed class ConsoleLoginTests
                 Binaries.Store,
                 ["tenant", "suspend", "shop", .. cluster.Root.Flags],
                 null,
-                Wait.DefaultTimeout
+                Wait.DefaultTimeout,
+                cancellationToken: Token
             )
         ).Succeeded();
         Assert.Contains("the tenant is suspended", (await console.PostAsync(Health)).Text, StringComparison.Ordinal);
@@ -94,7 +95,8 @@ public sealed class ConsoleLoginTests
             Binaries.Store,
             ["console", "--command-timeout=1s", .. Flags(cluster, "root")],
             null,
-            Wait.DefaultTimeout
+            Wait.DefaultTimeout,
+            cancellationToken: Token
         );
         Assert.Contains("the cluster has no leader", start.Error, StringComparison.Ordinal);
     }
