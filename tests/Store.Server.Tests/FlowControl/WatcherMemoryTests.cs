@@ -9,7 +9,7 @@ public sealed class WatcherMemoryTests
 
     readonly ClientMemory clients = new(16 * MiB);
     readonly WatcherMemory watchers = new() { Limit = () => 100 * MiB };
-    readonly List<string> closed = [];
+    readonly TaskCompletionSource<string> closed = new();
 
     [Fact]
     public void Watchers_are_charged_to_their_client_only_for_what_cannot_be_lent()
@@ -27,7 +27,7 @@ public sealed class WatcherMemoryTests
     }
 
     [Fact]
-    public void A_recall_closes_the_connection_of_the_largest_borrower()
+    public async Task A_recall_closes_the_connection_of_the_largest_borrower()
     {
         using var small = Connect("small");
         using var large = Connect("large");
@@ -37,13 +37,13 @@ public sealed class WatcherMemoryTests
         watchers.Limit = () => 40 * MiB;
         watchers.Recall();
 
-        Assert.Equal(["large"], closed);
+        Assert.Equal("large", await closed.Task.WaitAsync(Wait.DefaultTimeout, TestContext.Current.CancellationToken));
         Assert.Equal((40 * MiB, 0), (watchers.LentBytes, small.Bytes));
     }
 
     ConnectionMemory Connect(string name)
     {
         var client = new Rpc.FlowControl.Client(name);
-        return new ConnectionMemory(clients, () => client, _ => closed.Add(name));
+        return new ConnectionMemory(clients, () => client, _ => closed.TrySetResult(name));
     }
 }

@@ -36,7 +36,7 @@ public sealed class StateChargeTests
     {
         var machine = Fill(FeatureLevels.LargeState, n => $"{new string('s', shared)}{n:x3}{new string('o', own)}");
         var charged = machine.View.ResidentBytes;
-        Assert.InRange(machine.View.UsedBytes, 0, charged);
+        Assert.InRange(machine.View.IndexBytes, 0, charged);
 
         machine.Revoke(1);
         Assert.InRange(machine.View.UsedBytes, 0, charged * 7 / 4);
