@@ -27,8 +27,7 @@ static partial class LongKeys
     static readonly Lazy<Task<Measured>> Small = new(MeasureAsync);
 
     /// <summary>Returns an amount that a member with the small budget cannot load.</summary>
-    public static async Task<double> AboveCeilingAsync() =>
-        Math.Max(2.5, SmallBudgetBytes / 3.0 / (await Small.Value).LimitBytes);
+    public static async Task<double> AboveCeilingAsync() => SmallBudgetBytes * 0.4 / (await Small.Value).LimitBytes;
 
     public static async Task WriteAsync(KV.KVClient kv, double amount, int keyBytes = KeyBytes)
     {
