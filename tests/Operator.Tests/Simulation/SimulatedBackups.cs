@@ -135,9 +135,13 @@ sealed class SimulatedBackups(TimeProvider time)
         HttpRequestMessage request
     )
     {
-        if (flags.TryGetValue("user", out var user))
-            return process.Group.Users.Users.TryGetValue(user, out var known) && IsSignedWith(known.Password, request);
-        return true;
+        if (!flags.TryGetValue("user", out var user))
+            return true;
+        // An agent can have its password before authentication is enabled and its user is created.
+        var password = process.Group.Users.Users.TryGetValue(user, out var known)
+            ? known.Password
+            : flags.GetValueOrDefault("password");
+        return password is not null && IsSignedWith(password, request);
     }
 
     static bool IsSignedWith(string secret, HttpRequestMessage request)

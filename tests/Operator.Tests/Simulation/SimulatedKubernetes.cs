@@ -404,7 +404,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         {
             var ip = AddressOf(++addresses);
             next["status"] = new JsonObject { ["phase"] = "Running", ["podIP"] = ip };
-            store.Backups.StartPod(pod, ip, FlagsOf(pod, agent), files);
+            store.Backups.StartPod(pod, ip, AgentFlagsOf(pod, agent), files);
         }
 
         if (!JsonNode.DeepEquals(next, pod))
@@ -481,7 +481,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             (string)containers[0]!["image"]!,
             parsedFlags,
             sandbox.Certificates,
-            agent is null ? null : FlagsOf(pod, agent),
+            agent is null ? null : AgentFlagsOf(pod, agent),
             restored
         );
         if (sandbox.Process is not null)
@@ -552,6 +552,22 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
                 flag => buckets.GetValueOrDefault(flag.Value, flag.Value),
                 StringComparer.Ordinal
             );
+    }
+
+    /// <summary>Returns an agent's flags, with the content of its password file as "password".</summary>
+    Dictionary<string, string> AgentFlagsOf(JsonObject pod, JsonNode agent)
+    {
+        var flags = FlagsOf(pod, agent);
+        var login = pod["spec"]!["volumes"]!
+            .AsArray()
+            .FirstOrDefault(volume => (string?)volume!["name"] == "backup-login");
+        if (
+            (string?)login?["secret"]?["secretName"] is { } name
+            && table.Get("secrets", ObjectTable.KeyOf(pod) with { Name = name }) is { } secret
+            && (string?)secret["data"]?[Path.GetFileName(flags["password-file"])] is { } value
+        )
+            flags["password"] = System.Text.Encoding.UTF8.GetString(Convert.FromBase64String(value));
+        return flags;
     }
 
     static JsonNode? AgentOf(JsonObject pod) =>
