@@ -238,6 +238,8 @@ public sealed class TenantIsolationTests(TenantIsolationTests.Fixture fixture)
         foreach (var name in Victims)
         {
             var info = await InfoAsync(name);
+            // The allowance is a share of the cluster's free memory, so it follows the attacker's own usage.
+            info.MemoryAllowanceBytes = 0;
             var range = new RangeRequest { Key = info.Prefix, RangeEnd = KeySpan.OfPrefix(info.Prefix).RangeEnd };
             var keys = await Root.Kv.RangeAsync(range, cancellationToken: Token);
             var lease = await Root.Leases.LeaseTimeToLiveAsync(
